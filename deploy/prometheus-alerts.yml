@@ -3,20 +3,41 @@
 groups:
   - name: bellwether
     rules:
+      # These are the problems that any member sees. A member of an older release names no subjects, and knows no silences.
+      - record: bellwether:problem
+        expr: >
+          max by (job, kind, subject) (bellwether_problem)
+          or on (job, kind) label_replace(
+            max by (job, kind) (bellwether_problems > 0 unless on (job, instance) bellwether_member_info)
+            unless on (job, kind) bellwether_silence, "subject", "(unknown)", "", "")
+      # A silence outlasts a restart of the nodes, but ends as soon as its problem is reported.
+      - record: bellwether:silenced
+        expr: max by (job, kind, subject) (last_over_time(bellwether_silence[5m])) unless bellwether:problem
+      # The subject is the instance's member id, which is remembered while the instance is down.
+      - record: bellwether:member
+        expr: >
+          label_replace(bellwether_member_info, "subject", "$1", "member", "(.*)")
+          or on (job, instance) (bellwether:member and on (job, instance) up == 0)
       - alert: BellwetherNodeDown
-        expr: up{job="bellwether"} == 0
+        expr: >
+          up{job="bellwether"} == 0
+          unless on (job, instance) (bellwether:member and on (job, subject) bellwether:silenced{kind="member-down"})
         for: 1m
         labels: {severity: warning}
         annotations:
           summary: "Bellwether's node {{ $labels.instance }} does not answer"
-          description: "The others go on as long as they are a majority. Start it again; if it is gone for good: bellwetherctl remove ID."
+          description: "The cluster works only while a majority runs. Start the node again; bellwetherctl doctor says what else helps."
+      # The alert goes on when the last node dies, or when service discovery drops it.
       - alert: BellwetherNoLeader
-        expr: max by (job) (bellwether_leader_known) == 0
+        expr: >
+          (max by (job) (bellwether_leader_known)
+          or 0 * max by (job) (up{job="bellwether"})
+          or 0 * max by (job) (last_over_time(bellwether_leader_known[1h]))) == 0
         for: 10s
         labels: {severity: critical, problem: no-leader}
         annotations:
-          summary: "No member of Bellwether knows a leader"
-          description: "Messages are refused so that none is lost. bellwetherctl status, asked of any member, says who is missing."
+          summary: "No node of the cluster {{ $labels.job }} reports a leader"
+          description: "All writes fail. Start the nodes that are down; bellwetherctl doctor names them."
       - alert: BellwetherCannotCommit
         expr: bellwether_problems{kind="cannot-commit"} > 0
         for: 10s
@@ -31,42 +52,57 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has known no leader for a minute"
           description: "It may be cut off from the others; its status says whom it does not reach."
+      # Each node that has restarted may have handed the leadership over and got it back.
       - alert: BellwetherLeaderChangesOften
-        expr: increase(bellwether_leader_changes_total[10m]) > 3
+        expr: >
+          increase(bellwether_leader_changes_total[10m]) > 3
+          unless increase(bellwether_leader_changes_total[10m])
+          <= on (job) group_left 3 + 2 * count by (job) (changes(process_start_time_seconds[10m]) > 0)
         labels: {severity: warning}
         annotations:
           summary: "The leader changed {{ $value | humanize }} times in ten minutes, as {{ $labels.instance }} saw it"
           description: "Slow disks and overloaded machines do that: compare bellwether_log_sync_seconds with the heartbeat."
       - alert: BellwetherMemberSilent
-        expr: min by (job, member) (bellwether_member_reachable) == 0
+        expr: >
+          min by (job, member) (bellwether_member_reachable) == 0
+          unless on (job, member) label_replace(bellwether:silenced{kind="member-down"}, "member", "$1", "subject", "(.*)")
         for: 2m
         labels: {severity: warning, problem: member-down}
         annotations:
-          summary: "Member {{ $labels.member }} does not answer every other member"
+          summary: "Member {{ $labels.member }} is unreachable for at least one other member"
           description: "It is down, or a link to it is."
       - alert: BellwetherDiskFull
-        expr: bellwether_disk_room == 0
+        expr: >
+          (bellwether_disk_room or (last_over_time(bellwether_disk_room[1h]) and on (job, instance) up == 0)) == 0
+          unless on (job, instance) (bellwether:member and on (job, subject) bellwether:silenced{kind="disk-full"})
         labels: {severity: critical, problem: disk-full}
         annotations:
           summary: "{{ $labels.instance }} has no free disk space for messages"
-          description: "Keys and locks go on. Delete a topic, shorten a retention, or enlarge the disk."
+          description: "Keys and locks go on. bellwetherctl doctor says what takes the space."
       - alert: BellwetherDiskFilling
-        expr: bellwether_disk_used_bytes > 3 * bellwether_disk_free_for_messages_bytes
+        expr: >
+          (bellwether:member and on (job, subject) bellwether:problem{kind="disk-filling"})
+          or (bellwether_disk_used_bytes > 3 * bellwether_disk_free_for_messages_bytes unless on (job, instance) bellwether_member_info)
         labels: {severity: warning, problem: disk-filling}
         annotations:
-          summary: "{{ $labels.instance }} has used three quarters of its disk space for messages"
-          description: "Give a topic a retention, delete one, or enlarge the disk. bellwetherctl topics shows their sizes."
+          summary: "{{ $labels.instance }} is running out of disk space for messages"
+          description: "bellwetherctl doctor says what takes the space."
       - alert: BellwetherTopicFillsDisk
         expr: >
           bellwether_log_fastest_bytes_per_second
           and on (instance) predict_linear(bellwether_disk_free_for_messages_bytes[30m], 4 * 3600) < 0
+          unless on (instance) predict_linear(bellwether_disk_free_for_messages_bytes[30m], 4 * 3600)
+            + predict_linear(bellwether_disk_dead_bytes[30m], 4 * 3600) > 0
+          unless on (job, instance) (bellwether:member and on (job, subject) bellwether:silenced{kind="disk-filling"})
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: "The disk of {{ $labels.instance }} will be full within four hours, and {{ $labels.log }} grows fastest"
-          description: "Stop the topic's producers, or give it a retention by size."
+          description: "bellwetherctl topics shows the sizes. Enlarge the disk, or stop the producers. A retention by size deletes the oldest messages."
       - alert: BellwetherLimitNear
-        expr: bellwether_limit_used >= 0.8 * bellwether_limit_max
+        expr: >
+          bellwether_limit_used >= 0.8 * bellwether_limit_max
+          unless on (job, limit) label_replace(bellwether:silenced{kind="limit-near"}, "limit", "$1", "subject", "(.*)")
         labels: {severity: warning, problem: limit-near}
         annotations:
           summary: "{{ $labels.instance }} has used 80% of its limit on {{ $labels.limit }}"
@@ -85,41 +121,50 @@ groups:
           summary: "{{ $labels.instance }} needs {{ $value | humanizeDuration }} to make a write durable"
           description: "Messages are acknowledged that much later, if a majority's disks are as slow."
       - alert: BellwetherMemberBehind
-        expr: max by (job) (bellwether_problems{kind="member-behind"}) > 0
+        expr: bellwether:problem{kind="member-behind"}
         for: 5m
         labels: {severity: warning, problem: member-behind}
         annotations:
-          summary: "A member has been behind the others for five minutes; bellwetherctl doctor names it"
+          summary: "Member {{ $labels.subject }} has been behind the others for five minutes"
           description: "Its disk or the network to it does not keep up."
       - alert: BellwetherReaderFallsBehind
-        expr: min by (job, reader, log) (min_over_time(bellwether_reader_behind_messages[15m])) > 1000 and min by (job, reader, log) (delta(bellwether_reader_behind_messages[15m])) > 0
+        expr: >
+          min by (job, reader, log) (min_over_time(bellwether_reader_behind_messages[15m])) > 1000
+          and min by (job, reader, log) (delta(bellwether_reader_behind_messages[15m])) > 0
+          unless on (job, reader) label_replace(bellwether:silenced{kind="stalled-group"}, "reader", "$1", "subject", "(.*)")
         for: 15m
         labels: {severity: warning}
         annotations:
           summary: "Consumer group {{ $labels.reader }} lags by at least {{ $value | humanize }} messages in topic {{ $labels.log }}, and does not catch up"
-          description: "Its consumers have stopped or are too slow. bellwetherctl groups shows it; if it is gone for good: bellwetherctl group NAME --remove."
+          description: "Its consumers have stopped or are too slow. bellwetherctl group NAME shows them. If the group pauses by design, silence stalled-group for it."
       - alert: BellwetherGroupLostMessages
-        expr: max by (job, reader, log) (bellwether_reader_lost_messages) > 0
+        expr: >
+          max by (job, reader, log) (bellwether_reader_lost_messages) > 0
+          unless on (job, reader) label_replace(bellwether:silenced{kind="lost-messages"}, "reader", "$1", "subject", "(.*)")
         labels: {severity: warning, problem: lost-messages}
         annotations:
           summary: "{{ $value | humanize }} messages of topic {{ $labels.log }} were deleted before group {{ $labels.reader }} read them"
           description: "Lengthen the retention, or add consumers. The alert ends when the group commits a retained offset."
       - alert: BellwetherOldTransaction
-        expr: max by (job) (bellwether_problems{kind="old-transaction"}) > 0
+        expr: bellwether:problem{kind="old-transaction"}
         for: 5m
         labels: {severity: warning, problem: old-transaction}
         annotations:
-          summary: "An old transaction holds back the consumers of its partitions"
+          summary: "An old transaction holds back the consumers of topic {{ $labels.subject }}"
           description: "bellwetherctl doctor names it. Restart its producer, or abort it as docs/transactions.md describes."
       - alert: BellwetherCompactionOverdue
-        expr: max by (job) (bellwether_compaction_overdue_passes) > 0
+        expr: >
+          max by (job) (bellwether_compaction_overdue_passes) > 0
+          unless on (job) bellwether:silenced{kind="compaction-overdue"}
         for: 15m
         labels: {severity: warning, problem: compaction-overdue}
         annotations:
-          summary: "The leader fails to compact {{ $value }} partitions"
+          summary: "The leader of {{ $labels.job }} fails to compact {{ $value }} partitions"
           description: "Its log names the partitions and the cause. They grow until that is fixed."
       - alert: BellwetherRetentionCut
-        expr: bellwether_log_retention_cut > 0
+        expr: >
+          bellwether_log_retention_cut > 0
+          unless on (job, log) label_replace(bellwether:silenced{kind="retention-cut"}, "log", "$1", "subject", "(.*)")
         labels: {severity: warning, problem: retention-cut}
         annotations:
           summary: "{{ $labels.instance }} has deleted messages within the retention of topic {{ $labels.log }}"
@@ -132,11 +177,11 @@ groups:
           summary: "{{ $labels.instance }} keeps answering {{ $labels.reason }}"
           description: "docs/internals/protocol.md says what each error means and what helps."
       - alert: BellwetherEndsSoon
-        expr: min by (job) (bellwether_next_end_timestamp_seconds) - time() < 30 * 86400
+        expr: bellwether:problem{kind="expiry"}
         labels: {severity: warning, problem: expiry}
         annotations:
-          summary: "A token or the certificate of --certificate expires in {{ $value | humanizeDuration }}"
-          description: "bellwetherctl status, asked at each node, says which; bellwetherctl token makes a new token."
+          summary: "The token or certificate {{ $labels.subject }} has expired, or will within 30 days"
+          description: "bellwetherctl doctor gives the date; bellwetherctl token makes a new token."
       - alert: BellwetherDiskStalled
         expr: bellwether_problems{kind="disk-stalled"} > 0
         for: 30s
@@ -152,37 +197,89 @@ groups:
           summary: "{{ $labels.instance }} has damaged files"
           description: "bellwetherctl doctor gives the details and the remedy."
       - alert: BellwetherMixedVersions
-        expr: max by (job) (bellwether_problems{kind="mixed-versions"}) > 0
+        expr: bellwether:problem{kind="mixed-versions"}
         for: 1h
         labels: {severity: warning, problem: mixed-versions}
         annotations:
-          summary: "The members run different versions"
+          summary: "The members of {{ $labels.job }} run different versions"
           description: "bellwetherctl doctor gives the details and the remedy."
       - alert: BellwetherBackupFailing
-        expr: max by (job) (bellwether_problems{kind="backup-failing"}) > 0
+        expr: bellwether:problem{kind="backup-failing"}
         for: 5m
         labels: {severity: warning, problem: backup-failing}
         annotations:
-          summary: "The backup in the bucket is out of date, damaged or unreachable"
+          summary: "The backup of {{ $labels.job }} in the bucket is out of date, damaged or unreachable"
           description: "bellwetherctl doctor gives the details and the remedy."
       - alert: BellwetherConsumersWaiting
-        expr: max by (job) (bellwether_problems{kind="waiting-consumers"}) > 0
+        expr: bellwether:problem{kind="waiting-consumers"}
         for: 15m
         labels: {severity: warning, problem: waiting-consumers}
         annotations:
-          summary: "Consumers wait because their group uses the other protocol"
+          summary: "Consumers wait because their group {{ $labels.subject }} uses the other protocol"
           description: "bellwetherctl doctor gives the details and the remedy."
       - alert: BellwetherGroupStalled
-        expr: max by (job) (bellwether_problems{kind="stalled-group"}) > 0
+        expr: bellwether:problem{kind="stalled-group"}
         for: 5m
         labels: {severity: warning, problem: stalled-group}
         annotations:
-          summary: "A consumer group does not advance despite its lag"
+          summary: "Consumer group {{ $labels.subject }} does not advance despite its lag"
           description: "bellwetherctl doctor gives the details and the remedy."
       - alert: BellwetherServiceCritical
-        expr: max by (job) (bellwether_problems{kind="critical-service"}) > 0
+        expr: bellwether:problem{kind="critical-service"}
         for: 5m
         labels: {severity: warning, problem: critical-service}
         annotations:
-          summary: "A registered service fails its health checks"
+          summary: "The service {{ $labels.subject }} fails its health checks"
+          description: "bellwetherctl doctor gives the details and the remedy."
+      - alert: BellwetherSplitCluster
+        expr: >
+          (count by (job) (count by (job, cluster_id) (bellwether_member_info)) > 1
+          or max by (job) (bellwether:problem{kind="split-cluster"}))
+          unless on (job) bellwether:silenced{kind="split-cluster"}
+        for: 1m
+        labels: {severity: critical, problem: split-cluster}
+        annotations:
+          summary: "The nodes of the job {{ $labels.job }} belong to different clusters"
+          description: "Clients see different data at each. Run bellwetherctl doctor with all addresses. Separate clusters need separate jobs."
+      - alert: BellwetherTooFewVoters
+        expr: bellwether:problem{kind="too-few-voters"}
+        for: 10m
+        labels: {severity: warning, problem: too-few-voters}
+        annotations:
+          summary: "The cluster {{ $labels.job }} has fewer than three voters, and would not survive a failure"
+          description: "bellwetherctl doctor gives the details and the remedy."
+      - alert: BellwetherNoBackup
+        expr: bellwether:problem{kind="no-backup"}
+        for: 10m
+        labels: {severity: warning, problem: no-backup}
+        annotations:
+          summary: "The cluster {{ $labels.job }} was restored from a bucket, and makes no backup"
+          description: "bellwetherctl doctor gives the details and the remedy."
+      - alert: BellwetherOpenAccess
+        expr: bellwether:problem{kind="open-access"}
+        for: 1h
+        labels: {severity: warning, problem: open-access}
+        annotations:
+          summary: "Member {{ $labels.subject }} serves clients without a token, because of --allow-open"
+          description: "bellwetherctl doctor gives the details and the remedy."
+      - alert: BellwetherDifferingFlag
+        expr: bellwether:problem{kind="differing-flag"}
+        for: 15m
+        labels: {severity: warning, problem: differing-flag}
+        annotations:
+          summary: "The members differ in --{{ $labels.subject }}"
+          description: "bellwetherctl doctor gives the details and the remedy."
+      - alert: BellwetherClockSkew
+        expr: bellwether:problem{kind="clock-skew"}
+        for: 5m
+        labels: {severity: warning, problem: clock-skew}
+        annotations:
+          summary: "The clock of member {{ $labels.subject }} is off by more than a minute"
+          description: "bellwetherctl doctor gives the details and the remedy."
+      - alert: BellwetherRetentionAtRisk
+        expr: bellwether:problem{kind="retention-at-risk"}
+        for: 5m
+        labels: {severity: warning, problem: retention-at-risk}
+        annotations:
+          summary: "The nodes keep less than the retention of topic {{ $labels.subject }}"
           description: "bellwetherctl doctor gives the details and the remedy."

@@ -27,6 +27,16 @@ bool Keyring::is_revoked(const Mark& secret, std::string_view name) const {
   return revoked_ && !revoked_->empty() && revoked_->contains(to_string(secret) + " " + std::string(name));
 }
 
+bool Keyring::refuses_as_expired(const Grant& grant, std::uint64_t now_ms) const {
+  constexpr std::size_t expired_max = 100;
+  if (!grant.has_ended(now_ms)) return false;
+  expired_[grant.name()] = {*grant.ends_ms(), now_ms};
+  if (expired_.size() > expired_max)
+    expired_.erase(
+        std::ranges::min_element(expired_, {}, [](const auto& one) { return one.second.refused_ms; }));
+  return true;
+}
+
 const Keys* Keyring::find(const Mark& mark) const {
   const auto found = std::ranges::find(keys_, mark, &Keys::mark);
   return found == keys_.end() ? nullptr : &*found;

@@ -5,12 +5,14 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <set>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "access/grant.hpp"
 #include "access/keys.hpp"
 #include "base/result.hpp"
 
@@ -38,12 +40,22 @@ class Keyring {
   bool knows_revoked() const { return revoked_ != nullptr; }
   bool is_revoked(const Mark& secret, std::string_view name) const;
 
+  struct Expired {
+    std::uint64_t ended_ms = 0;
+    std::uint64_t refused_ms = 0;
+  };
+  // Returns true if an authentic grant has expired, and then remembers its name for the operator.
+  bool refuses_as_expired(const Grant& grant, std::uint64_t now_ms) const;
+  const std::map<std::string, Expired>& expired() const { return expired_; }
+
  private:
   explicit Keyring(std::vector<Keys> keys) : keys_(std::move(keys)) {}
 
   std::vector<Keys> keys_;
   std::shared_ptr<const RevokedNames> revoked_ = std::make_shared<const RevokedNames>();
   std::uint64_t generation_ = 0;
+  // No decision depends on this record, so checks may add to it.
+  mutable std::map<std::string, Expired> expired_;
 };
 
 }  // namespace bellwether::access

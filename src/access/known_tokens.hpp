@@ -27,7 +27,8 @@ class KnownTokens {
       if (known_.size() >= known_max_) known_.clear();
       known = known_.emplace(token, std::make_shared<const Grant>(*std::move(grant))).first;
     }
-    if (known->second->has_ended(now_ms)) return failure(std::errc::timed_out, "the token has expired");
+    if (keyring.refuses_as_expired(*known->second, now_ms))
+      return failure(std::errc::timed_out, "the token has expired");
     return known->second;
   }
 

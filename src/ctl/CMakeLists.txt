@@ -1,5 +1,5 @@
 # The parts without I/O, so that the tests reach them.
-add_library(ctl_decisions STATIC jobs/plan.cpp jobs/record.cpp cluster/member_choice.cpp)
+add_library(ctl_decisions STATIC jobs/plan.cpp jobs/record.cpp cluster/member_choice.cpp cluster/diagnosis.cpp)
 target_link_libraries(ctl_decisions PUBLIC settings nlohmann_json::nlohmann_json)
 add_executable(bellwetherctl
   command_hint.cpp commands.cpp common_flags.cpp confirmation.cpp defaults.cpp http_calls.cpp input.cpp main.cpp options.cpp output.cpp
@@ -9,7 +9,7 @@ add_executable(bellwetherctl
   backup/backup_command.cpp backup/backup_options.cpp backup/backup_source.cpp backup/backup_view.cpp backup/restore_command.cpp
   backup/verify_bucket_command.cpp
   cluster/local_listeners.cpp cluster/member_status.cpp cluster/problems_view.cpp cluster/status_view.cpp cluster/watch_command.cpp
-  cluster/watch_view.cpp
+  cluster/survey.cpp cluster/watch_view.cpp
   disk/inspect_command.cpp disk/inspect_view.cpp disk/ownership.cpp disk/purge_command.cpp disk/recover_command.cpp
   jobs/guard.cpp jobs/guard_process.cpp jobs/held_key.cpp jobs/jobs_command.cpp jobs/lock_command.cpp jobs/locks.cpp jobs/memory.cpp
   jobs/process_tree.cpp jobs/signals.cpp

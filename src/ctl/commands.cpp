@@ -139,6 +139,7 @@ struct CommandEntry {
 constexpr CommandEntry command_table[] = {
     {Command::status, "status", run_status},
     {Command::doctor, "doctor", run_doctor},
+    {Command::silence, "silence", run_silence},
     {Command::members, "members", run_members},
     {Command::leader, "leader", run_leader},
     {Command::watch, "watch", run_any_watch},

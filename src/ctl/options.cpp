@@ -365,8 +365,8 @@ std::vector<settings::HelpSection> help_sections() {
           {"Locks and cron jobs", {"lock", "locks", "jobs"}},
           {"Service discovery", {"services", "register", "deregister"}},
           {"Cluster",
-           {"status", "doctor", "members", "leader", "watch", "remove", "move-leader", "snapshot", "purge",
-            "bench"}},
+           {"status", "doctor", "silence", "members", "leader", "watch", "remove", "move-leader", "snapshot",
+            "purge", "bench"}},
           {"Backup and recovery", {"backup", "check", "restore", "inspect", "recover"}},
           {"TLS and authentication",
            {"secret", "token", "certificate", "authority", "tokens", "revoke", "proxy"}}};
@@ -379,6 +379,7 @@ settings::Command define(Options& options) {
               "members.",
           .commands = {talking(Command::status, "show the cluster as the contacted member sees it", options),
                        define_doctor(options),
+                       define_silence(options),
                        talking(Command::members, "list the members", options),
                        talking(Command::leader, "show the leader", options),
                        define_watch(options),

@@ -21,6 +21,7 @@ namespace bellwether::ctl {
 enum class Command {
   status,
   doctor,
+  silence,
   members,
   leader,
   watch,
@@ -120,6 +121,19 @@ struct LogOptions {
   bool is_by_name() const { return !name.empty() || part || !reader.empty(); }
 };
 
+// These are the flags of `doctor` and `silence`.
+struct ProblemOptions {
+  std::string scope;
+  bool is_quiet = false;
+
+  std::string kind;
+  std::string subject;
+  std::string reason;
+  std::optional<std::chrono::milliseconds> length;
+  std::optional<std::chrono::milliseconds> pause;
+  bool removes = false;
+};
+
 struct Options {
   Command command = Command::status;
   std::vector<std::string> members;  // HOST:PORT
@@ -142,6 +156,7 @@ struct Options {
 
   std::chrono::milliseconds every{1'000};          // watch
   std::optional<std::chrono::milliseconds> after;  // doctor
+  ProblemOptions problem;
 
   std::optional<std::string> message;  // append; none: the lines of `file`, or of the standard input
   std::string file;                    // append, put, import; none: the standard input. tokens

@@ -10,6 +10,7 @@
 #include "node/report/story.hpp"
 #include "node/report/topic_metrics.hpp"
 #include "protocol/limits.hpp"
+#include "service/group_members.hpp"
 
 namespace bellwether::node {
 
@@ -29,6 +30,7 @@ service::Service::LogMetrics MemberService::log_metrics(const service::GrantPtr&
   view.first_kept = [this](PartId part) {
     return logs()->span(part, service::own_work).value_or(service::PartSpan()).first;
   };
+  view.assigned_topics = service::assigned_topics_at(*this);
   std::vector<LogCensus::Stored> stored;
   for (const auto& [name, topic] : logs_.logs().all()) {
     const service::TopicUsage usage = logs_.usage_of(topic);
@@ -103,15 +105,30 @@ service::Vitals MemberService::vitals() {
                           status_.links != nullptr && status_.links->is_not_dialled_by(id)};
   }
   for (const auto& [name, topic] : logs_.logs().all()) {
-    if (retention_watch_.is_cut_short(topic.id)) vitals.topics_cut_short.push_back(name);
+    vitals.topics.push_back({.name = name,
+                             .partitions = topic.partitions.size(),
+                             .live_bytes = logs_.usage_of(topic).live_bytes,
+                             .retain_ms = topic.retain_ms,
+                             .retain_bytes = topic.policy.retain_bytes.value_or(0),
+                             .is_compacted = topic.policy.compacts,
+                             .is_cut_short = retention_watch_.is_cut_short(topic.id)});
     if (disk_watch_.growth_if_fastest(topic.id) > 0) vitals.fastest_topic = name;
   }
-  vitals.near_limits = limit_watch_.warnings();
-  if (status_.door != nullptr) vitals.expiries = status_.door->expiries();
+  vitals.near_limits = limit_watch_.near_limits();
+  if (status_.door != nullptr) {
+    vitals.expiries = status_.door->expiries();
+    vitals.open_access = status_.door->open_access();
+  }
   vitals.damaged_files = engine_.disk_report().damaged_files;
   vitals.is_disk_stalled = engine_.replica().disk_stalled();
   vitals.is_blocked = status_.links != nullptr && !status_.links->blocked_inbound().empty();
   vitals.commit_stall = commit_stall();
+  // Ids are never reused. A restore takes a new one, although it adds no member.
+  const state::Tables& tail = engine_.replica().tail_state();
+  const std::uint64_t last_id = number(tail.members().next_id()) - 1;
+  vitals.has_lost_members =
+      last_id > vitals.members.size() + tail.former().size() || !tail.members().has(NodeId{last_id});
+  if (complete_vitals_) complete_vitals_(vitals);
   return vitals;
 }
 

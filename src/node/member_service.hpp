@@ -3,6 +3,8 @@
 #pragma once
 
 #include <asio/io_context.hpp>
+#include <filesystem>
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -95,6 +97,10 @@ class MemberService : public service::Service {
   }
   MemberReport own_report() const;
   service::Vitals vitals() override;
+  void complete_vitals_by(std::function<void(service::Vitals&)> complete) {
+    complete_vitals_ = std::move(complete);
+  }
+  void measure_disk(const std::filesystem::path& directory) { disk_watch_.measure_disk(directory); }
   Packet leader() override { return leader_of(status_); }
   std::vector<Sighting> elections() override { return elections_.all(); }
   std::vector<TokenInUse> tokens() override {
@@ -151,6 +157,7 @@ class MemberService : public service::Service {
   ElectionHistory elections_;
   CommitStall stall_{status_.heartbeat};
   std::unique_ptr<BucketBackup> backup_;
+  std::function<void(service::Vitals&)> complete_vitals_;
   bool is_leaving_ = false;
   Lifetime lifetime_;
 };

@@ -37,6 +37,7 @@ OwnName own_name(const Options& options, const storage::Identity& identity,
   own.outside_address = options.advertise_outside;
   own.rack = options.rack;
   own.release = version_with_commit();
+  own.shared_flags = shared_flags(options);
   return own;
 }
 
@@ -100,6 +101,7 @@ Node::Node(asio::io_context& io, const Options& options, storage::DataDirectory&
       events_(std::move(events)),
       printer_(printer_for(options)),
       notices_(identity_.id, options.heartbeat, options.stays_learner),
+      setup_(identity_.id, options),
       peers_(io, own_, directory.path(), peer_events()),
       inbound_(own_, alive_within(options)),
       engine_(io, core_options(options, identity_, store), stable, store, engine_events()),
@@ -123,6 +125,11 @@ Node::Node(asio::io_context& io, const Options& options, storage::DataDirectory&
                       [this]() -> const state::Tables& { return engine_.replica().decided_state(); }) {
   names_.hear(own_.id, own_.address, own_.priority);
   people_call_[own_.id] = own_.name;
+  service_.measure_disk(directory.path());
+  service_.complete_vitals_by([this](service::Vitals& vitals) {
+    setup_.add_to(vitals);
+    vitals.other_cluster_at = other_clusters_.found_at();
+  });
   follow_configuration();
   engine_.step();  // the first one
   // The first round of heartbeats listens for other members, which a node with --dev never has.
@@ -146,7 +153,10 @@ StatusSource Node::status_source(const Options& options, const SecurityWatch& do
 Engine::Events Node::engine_events() {
   Engine::Events events;
   events.send = [this](NodeId to, Message message) {
-    if (auto* heartbeat = std::get_if<HeartbeatRequest>(&message)) heartbeat->report = service_.own_report();
+    if (auto* heartbeat = std::get_if<HeartbeatRequest>(&message)) {
+      heartbeat->report = service_.own_report();
+      setup_.add_to(heartbeat->report);
+    }
     peers_.send(to, std::move(message));
   };
   events.on_installed = [this](const replication::Snapshot& snapshot) { on_installed(snapshot); };
@@ -193,6 +203,7 @@ Dispatcher::Events Node::dispatcher_events() {
   };
   events.on_heartbeat = [this](NodeId from, const HeartbeatRequest& heartbeat) {
     member_states_.on_heartbeat(from, heartbeat);
+    setup_.on_heartbeat(from, heartbeat.report);
     link_watch_.links().on_heartbeat(from, peers_.is_stalled(from), OneWayLinks::Clock::now());
     engine_.step()->on_scarce_space(from, heartbeat.report.is_space_scarce);
     engine_.step()->on_scarce_space(own_.id, service_.own_report().is_space_scarce);
@@ -275,6 +286,8 @@ void Node::tell_metrics(metrics::Exposition& exposition) {
   holdings.unsynced_bytes = store.unsynced_bytes();
   holdings.undecided_bytes = replica.undecided_bytes();
   add_member(exposition, service_.standing(), holdings);
+  exposition.gauges("bellwether_member_info", "1, with the ids of this member and of its cluster.",
+                    {{{{"member", std::to_string(number(own_.id))}, {"cluster_id", own_.cluster}}, 1}});
   service_.tell_capacity(exposition);
   add_store(exposition, replica.store(), service_.store_watches());
   add_transactions(exposition, replica.decided_state().transactions());
@@ -283,6 +296,7 @@ void Node::tell_metrics(metrics::Exposition& exposition) {
 // ---- members
 void Node::on_hello(const Hello& hello) {
   peers_.on_hello(hello);
+  setup_.on_hello(hello);
   link_watch_.links().on_accepted(hello.from);
   names_.hear(hello.from, hello.address, hello.priority);
   people_call_[hello.from] = hello.name;

@@ -37,6 +37,7 @@
 #include "node/report/metrics.hpp"
 #include "node/report/notices.hpp"
 #include "node/report/security_watch.hpp"
+#include "node/setup_watch.hpp"
 #include "storage/directory/data_directory.hpp"
 #include "storage/log_store.hpp"
 
@@ -103,6 +104,7 @@ class Node {
   Events events_;
   std::unique_ptr<Printer> printer_;  // none: quiet
   Notices notices_;
+  SetupWatch setup_;
   Uplink uplink_{io_};
   Peers peers_;
   Inbound inbound_;

@@ -44,6 +44,7 @@ void fields(auto& io, Is<Hello> auto& hello) {
   io.optional("release", hello.release);
   io.optional("accepts_bypass", hello.accepts_bypass);
   io.optional("bypass", hello.is_bypass);
+  io.optional("flags", hello.shared_flags);
 }
 
 void fields(auto& io, Is<Join> auto& join) {

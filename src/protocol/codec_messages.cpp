@@ -129,6 +129,9 @@ void fields(auto& io, Is<HeartbeatRequest> auto& request) {
   io.optional("backup_problem", request.report.backup_problem);
   io.optional("paced_by", request.report.paced_by);
   io.optional("scarce", request.report.is_space_scarce);
+  io.optional("foreign", request.report.foreign_bytes);
+  io.optional("clock_ms", request.report.clock_ms);
+  io.optional("secrets", request.report.secrets);
 }
 
 void fields(auto& io, Is<HeartbeatReply> auto& reply) {

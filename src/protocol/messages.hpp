@@ -61,6 +61,11 @@ struct MemberReport {
   bool is_space_scarce = false;
   // A leader with --bucket reports its first problem with the backup, which the followers repeat.
   std::string backup_problem = {};
+  // Other files take this much of a disk that is nearly full, if they take more than the node does.
+  std::uint64_t foreign_bytes = 0;
+  // These are the member's wall clock, and a checksum of its secrets' marks. Older releases send neither.
+  std::uint64_t clock_ms = 0;
+  std::uint64_t secrets = 0;
 };
 
 struct HeartbeatRequest {

@@ -51,6 +51,8 @@ struct Hello {  // the first packet each way on a link between members
   bool accepts_bypass = false;
   // This is that second connection (consensus.md M6).
   bool is_bypass = false;
+  // Each text is NAME=VALUE, for a flag that has to be the same on all members. Older releases send none.
+  std::vector<std::string> shared_flags = {};
 };
 struct Join {
   std::string token;  // the joiner's own random name: a repeated join gives one member

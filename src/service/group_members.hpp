@@ -9,7 +9,9 @@
 #include <string>
 #include <vector>
 
+#include "service/service.hpp"
 #include "state/consumer_groups.hpp"
+#include "state/topics_view.hpp"
 
 namespace bellwether::service {
 
@@ -37,6 +39,13 @@ class GroupMembers {
   // Returns a function that lists the members of the group's last rebalance. Any thread may call that function,
   // and its cost is linear in ConsumerGroup::bytes().
   virtual Decode members_of(const state::ConsumerGroup& group) const = 0;
+  virtual state::TopicsView::AssignedTopics assigned_topics() const = 0;
 };
+
+// The function is empty at a node without the Kafka front end.
+inline state::TopicsView::AssignedTopics assigned_topics_at(const Service& node) {
+  const auto members = node.group_members();
+  return members ? members->assigned_topics() : nullptr;
+}
 
 }  // namespace bellwether::service

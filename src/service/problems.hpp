@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "service/reply.hpp"
 #include "service/rights.hpp"
 
 namespace bellwether::service {
@@ -25,20 +26,46 @@ struct Vitals {
     bool is_blocked = false;
     // The member has accepted this node's connection, and does not connect back.
     bool does_not_connect = false;
+    // See Hello::shared_flags.
+    std::vector<std::string> shared_flags = {};
+    // The member's clock is so far ahead of this node's. Older releases do not tell their time.
+    std::optional<std::int64_t> clock_ahead_ms = {};
+  };
+  struct Topic {
+    std::string name;
+    std::uint64_t partitions = 1;
+    std::uint64_t live_bytes = 0;
+    // These two are 0 without a limit. The size is that of each partition.
+    std::uint64_t retain_ms = 0;
+    std::uint64_t retain_bytes = 0;
+    bool is_compacted = false;
+    bool is_cut_short = false;
+  };
+  struct Notice {
+    std::string subject;
+    std::string text;
+    bool is_critical = false;
   };
 
   std::map<NodeId, Member> members;
-  std::vector<std::string> topics_cut_short;
+  std::vector<Topic> topics;
   std::string fastest_topic;
   // Each text has the form "what is in use; what to do".
-  std::vector<std::string> near_limits;
-  std::vector<std::string> expiries;
+  std::vector<Notice> near_limits;
+  std::vector<Notice> expiries;
   std::uint64_t damaged_files = 0;
   bool is_disk_stalled = false;
   // Members that this node has reached cannot connect to it.
   bool is_blocked = false;
   // The text says why this node, as the leader, cannot commit. It is empty otherwise.
   std::string commit_stall;
+  bool has_lost_members = false;
+  // This address of --clusterip belongs to another cluster. Like the next two texts, it is usually empty.
+  std::string other_cluster_at;
+  // The node was restored from this bucket, and has no --bucket.
+  std::string unused_bucket;
+  // The text says who makes use of --allow-open.
+  std::string open_access;
 };
 
 struct ProblemQuery {
@@ -48,6 +75,19 @@ struct ProblemQuery {
   std::string group = {};
   // This time replaces each of the times for which a condition has to last.
   std::optional<std::chrono::milliseconds> after = {};
+  // The scope is "cluster" or "applications", or empty for both.
+  std::string scope = {};
+};
+
+struct SilenceChange {
+  std::string kind;
+  std::string subject = {};
+  std::string reason = {};
+  // The silence lasts so long, or for good if this is 0.
+  std::uint64_t for_ms = 0;
+  // Unless this is 0, the problem is reported after all once it has lasted so long.
+  std::uint64_t pause_ms = 0;
+  bool removes = false;
 };
 
 class ProblemList {
@@ -55,6 +95,11 @@ class ProblemList {
   virtual ~ProblemList() = default;
   // Calls `done` with the JSON of GET /v1/problems. The node has to be a member, but needs no leader.
   virtual void list(ProblemQuery query, std::function<void(std::string)> done) = 0;
+  virtual void silence(SilenceChange change, const GrantPtr& grant, OnReply<Done> done) = 0;
+  // Returns a function for any thread, which writes the metrics that name subjects. Adds its cost to `cost`.
+  virtual std::function<std::string()> metrics_for(const GrantPtr& grant, Cost& cost) const = 0;
+  // Brings the next regular check forward, at most once a second.
+  virtual void look_soon() = 0;
 };
 
 }  // namespace bellwether::service

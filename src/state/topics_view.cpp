@@ -5,7 +5,8 @@
 
 namespace bellwether::state {
 
-TopicsView::TopicsView(const Topics& topics, const Viewer& viewer) {
+TopicsView::TopicsView(const Topics& topics, const Viewer& viewer)
+    : assigned_topics_(viewer.assigned_topics) {
   topics_.reserve(topics.all().size());
   partitions_.reserve(topics.named_partitions() + 1);
   for (const auto& [name, named] : topics.all()) {
@@ -28,6 +29,17 @@ TopicsView::TopicsView(const Topics& topics, const Viewer& viewer) {
   }
 }
 
+std::set<std::size_t> TopicsView::assigned_to(const ConsumerGroup& group) const {
+  std::set<std::size_t> positions;
+  if (!assigned_topics_ || group.members() == 0) return positions;
+  for (const std::string& name : assigned_topics_(group)) {
+    const auto topic = std::ranges::lower_bound(topics_, name, {}, &Topic::name);
+    if (topic != topics_.end() && topic->name == name)
+      positions.insert(static_cast<std::size_t>(topic - topics_.begin()));
+  }
+  return positions;
+}
+
 std::uint64_t TopicsView::Partition::kept_from(Offset committed) const {
   return gaps.count(std::max(committed, first), committed_end);
 }
@@ -38,6 +50,7 @@ TopicsView::Lags::Lags(const TopicsView& view) : view_(view) {
 
 std::map<std::size_t, std::uint64_t> TopicsView::Lags::of(const ConsumerGroup& group) const {
   std::map<std::size_t, std::uint64_t> by_topic;
+  for (const std::size_t topic : view_.assigned_to(group)) by_topic[topic] = view_.topics_[topic].lag_max;
   group.visit_places([&](const CommittedOffset& committed) {
     const auto found = by_id_.find(committed.part);
     if (found == by_id_.end()) return;

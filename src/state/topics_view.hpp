@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -21,11 +22,15 @@ namespace bellwether::state {
 
 class TopicsView {
  public:
+  // Returns the names of the topics that the group's members are assigned. Any thread may call it, and its cost is
+  // linear in ConsumerGroup::bytes().
+  using AssignedTopics = std::function<std::vector<std::string>(const ConsumerGroup&)>;
   struct Viewer {
     // Returns true if the viewer may learn of this topic.
     std::function<bool(std::string_view topic)> may_name;
     // Returns the first offset of the partition that this member can still read.
     std::function<Offset(PartitionId)> first_kept;
+    AssignedTopics assigned_topics = {};
   };
   struct Topic {
     std::string name;
@@ -61,7 +66,7 @@ class TopicsView {
   class Lags {
    public:
     explicit Lags(const TopicsView& view);
-    // Returns the group's lag in each topic in which it has a committed offset, by the topic's position in topics(). In a partition
+    // Returns the group's lag in each topic in which it has a committed offset or an assignment, by the topic's position in topics(). In a partition
     // without a committed offset the group would begin with the oldest message, so all retained messages count.
     std::map<std::size_t, std::uint64_t> of(const ConsumerGroup& group) const;
     // Returns how many messages after the group's committed offsets were deleted, for the topics that have any.
@@ -80,8 +85,11 @@ class TopicsView {
     return std::span(partitions_).subspan(topic.first_partition, topic.partitions);
   }
   std::size_t partition_count() const { return partitions_.size(); }
+  // Returns the positions of the topics that the group's members are assigned.
+  std::set<std::size_t> assigned_to(const ConsumerGroup& group) const;
 
  private:
+  AssignedTopics assigned_topics_;
   std::vector<Topic> topics_;
   std::vector<Partition> partitions_;
 };

@@ -189,7 +189,7 @@ asio::awaitable<Doorkeeper::Verdict> Doorkeeper::hear(Stream& stream) {
 std::optional<Standing> Doorkeeper::standing_by_certificate(Stream& stream) const {
   X509* certificate = stream.tls()->certificate_of_client();
   const auto bearer = certificate == nullptr ? std::nullopt : access::bearer_of(*keyring_, *certificate);
-  if (!bearer || bearer->grant.has_ended(wall_clock_ms())) return std::nullopt;
+  if (!bearer || keyring_->refuses_as_expired(bearer->grant, wall_clock_ms())) return std::nullopt;
   Standing standing;
   standing.kind = Standing::Kind::program;
   standing.grant = bearer->grant;
@@ -203,7 +203,7 @@ std::variant<Standing, ErrorAnswer> Doorkeeper::judge(const Login& login, Stream
   if (!login.token.empty()) {
     const auto grant = access::check_token(*keyring_, login.token);
     if (!grant) return refusal(ErrorCode::refused, grant.error().what, "make one with bellwetherctl token");
-    if (grant->has_ended(wall_clock_ms()))
+    if (keyring_->refuses_as_expired(*grant, wall_clock_ms()))
       return refusal(ErrorCode::refused, "the token of " + grant->name() + " has expired",
                      "make a new one with bellwetherctl token");
     standing.kind = Standing::Kind::program;

@@ -44,6 +44,14 @@ def lists_of_the_most_logs_and_places(store: FullStore) -> None:
     remove_logs(store)
 
 
+@case("PUT /v1/silences", "DELETE /v1/silences")
+def the_most_silences(store: FullStore) -> None:
+    paths = [f"/v1/silences?kind=stalled-group&subject={number}" for number in range(1_000)]
+    store.each(lambda path: store.call("PUT", path), paths)
+    store.call("GET", "/v1/problems")
+    store.each(lambda path: store.call("DELETE", path), paths)
+
+
 @case("read", "change-log", "GET /v1/logs/*/messages", "POST /v1/logs/*/messages", "POST /v1/topics/*/records")
 def named_log_with_the_most_and_the_longest_messages(store: FullStore) -> None:
     path, count = "/v1/logs/large/messages", BODY_BYTES // 4

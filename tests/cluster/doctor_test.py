@@ -4,15 +4,18 @@ import os
 import pathlib
 import re
 import shlex
+import signal
 import subprocess
 from typing import Any
 
 from case import ClusterTest, thorough
+from clock import JumpingClock
 from disk import FaultyDisk
 from full_disk_test import SmallDisk
 from harness import processes
 from harness.curl import curl
 from harness.waiting import until
+from preload import preloaded
 from small_kafka import Connection
 from small_kafka_groups import Member
 from small_kafka_transactions import Transactor
@@ -53,6 +56,8 @@ class Doctor(ClusterTest):
         removal = self.see("member-down", f"remove {third.id}")
         until(lambda: self.ctl("status").startswith(f"warning: member {third.id} "), "status begins with the problem")
         self.ctl(removal)
+        self.see("too-few-voters", "two voters")
+        self.cluster.add_node()
         self.see_health()
 
     def test_a_new_member_that_nobody_can_connect_to(self) -> None:
@@ -67,6 +72,49 @@ class Doctor(ClusterTest):
         new.stop()
         self.see("member-down", "Check that its process runs")
         new.start("--clusterip", first.address)
+        self.cluster.add_node()
+        self.see_health()
+
+    def test_a_member_with_another_flag_and_a_wrong_clock(self) -> None:
+        if not self.cluster.program(JumpingClock.LIBRARY).exists():
+            self.skipTest("a build with a sanitizer has no such library")
+        first, _ = self.cluster.start(2)
+        third = self.cluster.new_node()
+        clock = JumpingClock(third)
+        third.environment = {**preloaded(third, JumpingClock.LIBRARY), **clock.environment}
+        third.start("--clusterip", first.address, "--default-retention", "90m")
+        self.see("differing-flag", "--default-retention: 90m on member 3; none on member 1, 2")
+        clock.set(3 * 3600)
+        self.see("clock-skew", "the clock of member 3 is 3")
+        clock.set(0)
+        self.assertIn("It hides: the members differ", self.ctl("silence differing-flag default-retention --for 1h"))
+        self.see_health()
+        self.assertEqual("", self.ctl("doctor --quiet"))
+        self.ctl("silence differing-flag default-retention --remove")
+        self.see("differing-flag", "90m", "--only", "cluster")
+        self.assertEqual([], self.problems("--only", "applications"))
+
+    def test_every_flag_that_the_manual_wants_equal_is_compared(self) -> None:
+        marked = " ".join(re.findall(r"(?m)^\|(.*)†", (TOP / "docs/commands.md").read_text()))
+        compared = re.findall(r'"([a-z-]+)=', (TOP / "src/node/setup_watch.cpp").read_text())
+        self.assertEqual(set(re.findall(r"--([a-z-]+)", marked)), set(compared))
+
+    def test_an_address_of_another_cluster_and_one_that_hangs(self) -> None:
+        self.cluster.add_node()
+        other = self.cluster.new_node()
+        other.start("--makeMasterOnError", "--clusterip", other.address)
+        self.see("split-cluster", other.address, "--clusterip", other.address)
+        other.signal(signal.SIGSTOP)
+        self.see("member-unchecked", other.address, "--clusterip", other.address)
+        other.kill()
+
+    def test_a_restored_node_without_a_bucket(self) -> None:
+        node = self.cluster.add_node()
+        node.stop()
+        (node.data / "restored-from-bucket").write_text("s3://acme/prod\n")
+        until(node.start().leader_id, "the node leads")
+        self.see("no-backup", "--bucket s3://acme/prod")
+        (node.data / "restored-from-bucket").unlink()
         self.see_health()
 
     def test_a_hung_disk_of_another_member(self) -> None:
@@ -201,6 +249,6 @@ class Doctor(ClusterTest):
     def test_every_kind_has_an_alert_and_a_row_in_the_manual(self) -> None:
         metrics = curl(self.cluster.add_node(), "/metrics").body.decode()
         kinds = re.findall(r'bellwether_problems{kind="(.+)"}', metrics)
-        self.assertEqual(kinds, re.findall(r"(?m)^\| `(\S+)` \|", (TOP / "docs/doctor.md").read_text()))
+        self.assertEqual(kinds, re.findall(r"(?m)^\| `(\w\S+)` \|", (TOP / "docs/doctor.md").read_text()))
         alerts = (TOP / "deploy/prometheus-alerts.yml").read_text()
-        self.assertEqual(set(kinds), set(re.findall(r"problem: ([\w-]+)", alerts)))
+        self.assertEqual(set(kinds) - {"member-unchecked"}, set(re.findall(r"problem: ([\w-]+)", alerts)))

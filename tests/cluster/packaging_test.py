@@ -185,7 +185,7 @@ class Deployment(SharedClusterTest):
         asked = [target["expr"] for panel in dashboard["panels"] for target in panel["targets"]]
         asked += [note["expr"] for note in dashboard["annotations"]["list"]]
         rules = (ROOT / "deploy" / "prometheus-alerts.yml").read_text()
-        asked += re.findall(r"expr: (.*)", rules)
+        asked += re.findall(r"expr: (.*(?:\n {10}.*)*)", rules)
         names = set(re.findall(r"\b(?:bellwether|process)_[a-z_]+", " ".join(asked)))
         self.assertGreater(len(names), 15)
         self.assertEqual(set(), names - there)

@@ -32,6 +32,7 @@ class Http(NamedTuple):
 
 
 SET_READER = Http("PUT", "/v1/readers/app-reader/app-log", {"next": 0})
+SILENCE = Http("PUT", "/v1/silences?kind=no-backup")
 MAKE_LOG = Http("PUT", "/v1/logs/app-brief", {"retain_ms": None})
 REMOVE_LOG = Http("DELETE", "/v1/logs/app-brief")
 
@@ -118,6 +119,8 @@ class Cases:
             "GET /v1/messages": [Http("GET", path), Http("HEAD", path)],
             "POST /v1/messages": [Http("POST", path, "hello"), Http("PUT", path, "hello")],
             "POST /v1/messages with a lock": [Http("POST", path, "hello", lock)],
+            "PUT /v1/silences": [SILENCE],
+            "DELETE /v1/silences": [Http(method, SILENCE.target, before=(SILENCE,))],
             "DELETE /v1/transactions/*": [Http(method, "/v1/transactions/app-unknown", status=404)],
             "GET /v1/logs/*": [Http(method, "/v1/logs/app-log")],
             "PUT /v1/logs/*": [Http(method, MAKE_LOG.target, {"retain": "1h"}, before=(MAKE_LOG,))],

@@ -231,7 +231,8 @@ class SilentMember(ClusterTest):
             text = self.cluster.ctl("status").stdout.decode()
             return text if "gone for good" in text else None
         text = until(shown, "the status suggests what to do")
-        self.assertRegex(text, r"member 3 \S+ has not answered for .* s\n.* If it is gone for good:\n"
+        self.assertRegex(text, r"member 3 \S+ has not answered for .* s; .*\n"
+                               r" +Look first:\n +bellwetherctl members .*\n.* If it is gone for good, .*:\n"
                                r" +bellwetherctl remove 3 --clusterip \S+\n")
         self.assertEqual(1, text.count("gone for good"))
         removed = self.cluster.ctl("remove", "3")

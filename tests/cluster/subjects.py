@@ -24,7 +24,7 @@ SUBJECTS = {
     "src/api/grpc": "etcd* grpc checks",
     "src/api/http": "http bad_http log_calls console_calls committed_reads proxy readme shippers spellings rights",
     "src/api/kafka": "kafka* late_requests committed_reads rights topic_rules",
-    "src/api/problems": "doctor rights",
+    "src/api/problems": "doctor rights alerts",
     "src/api/syslog": "syslog senders",
     "src/backup": BACKUPS,
     "src/bucket": "backup_bucket release",
@@ -58,7 +58,7 @@ SUBJECTS = {
 
     "README.md": "manual",
     "docs": "manual",
-    "deploy": "packaging kubernetes patroni metrics",
+    "deploy": "packaging kubernetes patroni metrics alerts",
     "examples": "examples start",
     "packaging": "packaging",
     "tests/cluster/applications": "beliefs",

@@ -85,6 +85,8 @@ class Upgrade(ClusterTest):
         self.cluster.programs = new
         newer = self.cluster.add_node()
         until(lambda: b"run different versions" in self.cluster.ctl("doctor", at=newer).stdout, "doctor reports it")
+        # The older leader stores a silence like any key.
+        self.assertEqual(0, self.cluster.ctl("silence", "too-few-voters", at=newer).returncode)
         older.stop()
         older.start()
         until(lambda: self.cluster.ctl("doctor", at=newer).returncode == 0, "doctor reports nothing")

@@ -49,8 +49,11 @@ asio::awaitable<Response> scrape(Request, Manner&, Exchange& exchange) {
   Response response{200, "text/plain; version=0.0.4; charset=utf-8", service.metrics(), {}};
   Service::LogMetrics of_logs = service.log_metrics(exchange.grant());
   if (!of_logs.text) co_return response;
-  // The text may have megabytes, so the worker also joins its two halves.
-  auto write = [front = std::move(response.body), text = std::move(of_logs.text)] { return front + text(); };
+  const auto monitor = service.problems();
+  auto of_problems = monitor ? monitor->metrics_for(exchange.grant(), of_logs.cost) : nullptr;
+  // The text may have megabytes, so the worker also joins its parts.
+  auto write = [front = std::move(response.body), text = std::move(of_logs.text),
+                back = std::move(of_problems)] { return front + text() + (back ? back() : ""); };
   const auto whole = std::make_shared<std::string>();
   Exchange::Question question = [&](Service::OnAnswered done) {
     service.workers().run(of_logs.cost, std::move(write), [whole, done = std::move(done)](std::string text) {
@@ -126,7 +129,13 @@ const std::vector<Route> all = with_older_paths({
           Method::get,
           Right::token,
           list_problems,
-          {.judges_grant = true, .parameters = "topic,group,after"}},
+          {.judges_grant = true, .parameters = "topic,group,after,scope"}},
+    Route{"/v1/silences",
+          Method::put,
+          Right::operate,
+          change_silence,
+          {.needs_body = false, .parameters = "kind,subject,for,pause,reason"}},
+    Route{"/v1/silences", Method::remove, Right::operate, change_silence, {.parameters = "kind,subject"}},
     Route{"/v1/messages",
           Method::get,
           Right::read,

@@ -59,7 +59,7 @@ Result<transport::Standing> check_plain(const access::Keyring& keyring, std::str
   const std::string_view token = auth_bytes.substr(auth_bytes.rfind('\0') + 1);
   auto grant = access::check_token(keyring, token);
   if (!grant) return tl::unexpected(grant.error());
-  if (grant->has_ended(wall_clock_ms()))
+  if (keyring.refuses_as_expired(*grant, wall_clock_ms()))
     return failure(std::errc::timed_out, "the token of " + grant->name() + " has expired");
   transport::Standing standing;
   standing.kind = transport::Standing::Kind::program;

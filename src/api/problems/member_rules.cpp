@@ -13,7 +13,6 @@ using MemberVitals = service::Vitals::Member;
 constexpr const char* firewall_advice =
     "Open that port in the firewall, or correct the member's --advertise.";
 
-std::string id_of(NodeId member) { return std::to_string(number(member)); }
 std::string name_of(const MemberStatus& member) {
   return "member " + id_of(member.id) + " (" + member.address + ")";
 }
@@ -47,10 +46,12 @@ void check_leader(const StatusAnswer& status, const service::Vitals& vitals, Rep
               .summary = summary,
               .advice = lacks_majority
                             ? "Start the missing members, or repair the network. If a majority is lost for "
-                              "good, stop the survivors, and see what one of them can recover:"
+                              "good, stop the survivors, and recover one of them. Writes that only the "
+                              "missing members had are then lost:"
                             : "See whether the election ends:",
               .command = lacks_majority ? "bellwetherctl recover --data-dir DIR" : "bellwetherctl watch",
-              .member = status.id});
+              .member = status.id,
+              .inspect = lacks_majority ? "bellwetherctl members" : ""});
 }
 
 void check_silence(const StatusAnswer& status, const MemberStatus& member, const MemberVitals& vitals,
@@ -60,7 +61,9 @@ void check_silence(const StatusAnswer& status, const MemberStatus& member, const
   Problem problem{.kind = Kind::member_down,
                   .summary = name_of(member) + " has not answered for " + age_in_words(silence),
                   .advice = "Check that its process runs, or start it again with the same flags.",
-                  .member = member.id};
+                  .member = member.id,
+                  .inspect = "bellwetherctl members",
+                  .age = silence};
   if (!vitals.refusal.empty()) {
     problem.summary += ", because it refuses the connection: " + vitals.refusal;
     problem.advice = "Correct its flags, and restart it.";
@@ -74,9 +77,14 @@ void check_silence(const StatusAnswer& status, const MemberStatus& member, const
     problem.summary += ", and packets to it are lost";
     problem.advice = "Check its machine, the network and the firewall.";
   }
+  const auto answering = std::ranges::count_if(
+      status.members, [](const MemberStatus& other) { return other.vote && other.reachable; });
+  if (member.vote && answering == std::ranges::count_if(status.members, &MemberStatus::vote) / 2 + 1)
+    problem.summary += "; the cluster would not survive another failure";
   // A leader that has lost its majority can still remove a member.
   if (status.leader || status.role == MemberRole::leader) {
-    problem.advice += " If it is gone for good:";
+    problem.advice +=
+        " If it is gone for good, remove it, after which its copy of the data is lost to the cluster:";
     problem.command = "bellwetherctl remove " + id_of(member.id);
   }
   report.add(std::move(problem));
@@ -98,25 +106,46 @@ std::string lost_tolerance(const MemberFacts& facts, const MemberStatus& member)
   return "; the next failure would stop all writes until it has caught up";
 }
 
-void check_disk(const MemberStatus& member, const service::Vitals& vitals, Report& report) {
-  const MemberReport& disk = vitals.members.at(member.id).report;
+// Returns the largest topic, or null if deleting from it would make little difference.
+const service::Vitals::Topic* topic_to_blame(const MemberFacts& facts, const MemberReport& disk) {
+  const auto largest = std::ranges::max_element(facts.vitals.topics, {}, &service::Vitals::Topic::live_bytes);
+  const DiskStatus own = facts.status.disk.value_or(DiskStatus());
+  const std::uint64_t taken = own.used_bytes + disk.foreign_bytes;
+  return largest != facts.vitals.topics.end() && largest->live_bytes > taken / 10 ? &*largest : nullptr;
+}
+
+void check_disk(const MemberFacts& facts, const MemberStatus& member, Report& report) {
+  const MemberReport& disk = facts.vitals.members.at(member.id).report;
   if (member.room && !disk.is_disk_nearly_full) return;
   const std::string left =
       member.room ? "only " + size_in_words(disk.free_for_messages_bytes.value_or(0)) + " of" : "no";
-  const std::string& topic = vitals.fastest_topic;
-  const bool names_topic = !topic.empty() && service::may_use_log(report.query().grant, topic);
-  report.add(
-      {.kind = member.room ? Kind::disk_filling : Kind::disk_full,
-       .is_critical = !member.room,
-       .summary = left + " disk space is left for messages at " + name_of(member) +
-                  (names_topic ? "; the topic " + topic + " grows fastest" : ""),
-       .advice =
-           names_topic
-               ? "Enlarge the disk, or limit each partition of the topic, which deletes its oldest messages:"
-               : "Enlarge the disk, or find a large topic to delete or to give a retention:",
-       .command = names_topic ? command_on("topic", topic, "--retention-bytes SIZE") : "bellwetherctl topics",
-       .member = member.id,
-       .topic = names_topic ? topic : ""});
+  Problem problem{.kind = member.room ? Kind::disk_filling : Kind::disk_full,
+                  .is_critical = !member.room,
+                  .summary = left + " disk space is left for messages at " + name_of(member),
+                  .advice = "Enlarge the disk, or see whether the topics can be smaller:",
+                  .command = "bellwetherctl topics",
+                  .member = member.id};
+  if (disk.foreign_bytes > 0) {
+    problem.summary += "; other files take " + size_in_words(disk.foreign_bytes) + " of that disk";
+    problem.advice = "Enlarge the disk, or find the other programs' files on that machine:";
+    problem.command = "du -xh --max-depth 2 MOUNTPOINT";
+  }
+  if (const auto* topic = topic_to_blame(facts, disk);
+      topic != nullptr && service::may_use_log(report.query().grant, topic->name)) {
+    problem.topic = topic->name;
+    problem.summary += "; the topic " + topic->name +
+                       (topic->name == facts.vitals.fastest_topic ? " grows fastest, and" : "") +
+                       " is the largest, with " + size_in_words(topic->live_bytes);
+    // A compacted topic holds an application's state, of which the oldest messages are as valid as the newest.
+    if (!topic->is_compacted) {
+      problem.inspect = "bellwetherctl topics";
+      problem.advice =
+          "Enlarge the disk, or limit each partition of the topic, which deletes its oldest messages for "
+          "good:";
+      problem.command = command_on("topic", topic->name, "--retention-bytes SIZE");
+    }
+  }
+  report.add(std::move(problem));
 }
 
 void check_lag(const MemberFacts& facts, const MemberStatus& member, std::chrono::milliseconds age,
@@ -129,33 +158,21 @@ void check_lag(const MemberFacts& facts, const MemberStatus& member, std::chrono
               .advice = "A new or restarted member catches up by itself. If its lag does not shrink, check "
                         "its disk and its network. The leader shows the lag:",
               .command = "bellwetherctl watch",
-              .member = member.id});
-}
-
-void check_versions(const StatusAnswer& status, Report& report) {
-  std::map<std::string, std::string> ids_by_version;
-  for (const MemberStatus& member : status.members) {
-    if (!member.reachable) continue;
-    std::string& ids = ids_by_version[member.version.empty() ? "an older release" : member.version];
-    ids += (ids.empty() ? "" : ", ") + id_of(member.id);
-  }
-  if (ids_by_version.size() < 2) return;
-  std::string list;
-  for (const auto& [version, ids] : ids_by_version)
-    list.append(list.empty() ? "" : "; ").append(version).append(" on member ").append(ids);
-  report.add({.kind = Kind::mixed_versions,
-              .summary = "the members run different versions, so new features may be refused: " + list,
-              .advice = "Finish the upgrade: install the newest version, and restart one member at a time "
-                        "with SIGTERM, or with:",
-              .command = "systemctl restart bellwether@node"});
+              .member = member.id,
+              .age = age});
 }
 
 // `text` has the form "what is wrong; what to do".
-void add_with_advice(Kind kind, NodeId self, const std::string& text, Report& report) {
+void add_with_advice(Kind kind, NodeId self, const service::Vitals::Notice& notice, Report& report) {
+  const std::string& text = notice.text;
   const std::size_t end = text.find("; ");
   std::string advice = end == std::string::npos ? "see that member's log." : text.substr(end + 2) + ".";
   advice.front() = static_cast<char>(std::toupper(static_cast<unsigned char>(advice.front())));
-  report.add({kind, false, "at member " + id_of(self) + ", " + text.substr(0, end), advice, "", self});
+  report.add({.kind = kind,
+              .summary = "at member " + id_of(self) + ", " + text.substr(0, end),
+              .advice = advice,
+              .member = self,
+              .subject = notice.subject});
 }
 
 // Only the member that is asked knows these problems.
@@ -171,18 +188,15 @@ void check_own(NodeId self, const service::Vitals& vitals, Report& report) {
                 "Keep the other members running, so that it can copy the data from them. Check the device on "
                 "that machine:",
                 "dmesg", self});
-  for (const std::string& text : vitals.near_limits) add_with_advice(Kind::limit_near, self, text, report);
-  for (const std::string& text : vitals.expiries) {
-    if (!text.empty())
-      report.add({Kind::expiry, false, here + text, "Replace it in time, or its clients will be refused.", "",
-                  self});
-  }
-  for (const std::string& topic : vitals.topics_cut_short) {
-    report.add(
-        {Kind::retention_cut, false,
-         "--retain-bytes or --retain-age has deleted messages within the retention of the topic " + topic,
-         "Raise the flag on each member, or shorten the topic's retention:",
-         command_on("topic", topic, "--retention DURATION"), self, topic});
+  for (const auto& limit : vitals.near_limits) add_with_advice(Kind::limit_near, self, limit, report);
+  for (const auto& expiry : vitals.expiries) {
+    report.add({.kind = Kind::expiry,
+                .is_critical = expiry.is_critical,
+                .summary = here + expiry.text,
+                .advice = expiry.is_critical ? "Replace it now."
+                                             : "Replace it in time, or its clients will be refused.",
+                .member = self,
+                .subject = expiry.subject});
   }
 }
 
@@ -207,7 +221,7 @@ void check_members(const MemberFacts& facts, const History& history, Time now, R
       check_silence(facts.status, member, vitals, report);
       continue;
     }
-    check_disk(member, facts.vitals, report);
+    check_disk(facts, member, report);
     if (current.behind_since.contains(member.id))
       check_lag(facts, member, time_between(current.behind_since.at(member.id), now), report);
     if (member.leads && vitals.report.overdue_compactions > 0) {
@@ -218,10 +232,10 @@ void check_members(const MemberFacts& facts, const History& history, Time now, R
                   "journalctl -u bellwether@node --grep 'cannot be compacted'", member.id});
     }
   }
-  check_versions(facts.status, report);
+  check_setup(facts, report);
   check_own(facts.status.id, facts.vitals, report);
   for (const std::string& text : facts.status.bucket.value_or(BucketStatus()).problems)
-    add_with_advice(Kind::backup_failing, facts.status.id, text, report);
+    add_with_advice(Kind::backup_failing, facts.status.id, {whole_cluster, text}, report);
 }
 
 }  // namespace bellwether::problems

@@ -1,5 +1,6 @@
 #include "api/problems/monitor.hpp"
 
+#include "service/group_members.hpp"
 #include "service/store_service.hpp"
 
 namespace bellwether::problems {
@@ -17,17 +18,32 @@ struct Monitor::Facts {
     constexpr std::uint64_t text_bytes = 512;
     const std::uint64_t items = topics.groups.size() + topics.groups.offset_count() +
                                 topics.transactions.open_count() + topics.transactions.open_partition_count();
-    return catalog::size_of(store, catalog::range_of_all()) +
-           Cost{.records = items + 2 * topics.topics.partition_count(), .bytes = items * text_bytes};
+    // Each group may be assigned every partition without having committed in any.
+    const std::uint64_t partitions = (2 + topics.groups.size()) * topics.topics.partition_count();
+    return catalog::size_of(store, catalog::range_of_all()) + cost_of_silences(store) +
+           Cost{.records = items + partitions, .bytes = items * text_bytes + topics.groups.bytes()};
   }
 
-  Report report(service::ProblemQuery query) const {
-    Report result(std::move(query));
+  Silences silences() const {
+    Silences all = read_silences(store, topics.wall_clock_ms);
+    if (all.empty()) return all;
+    const state::TopicsView::Lags lags(topics.topics);
+    for (auto& [key, silence] : all) {
+      const state::ConsumerGroup* group = topics.groups.find(key.second);
+      if (traits_of(key.first).subject != Subject::group || group == nullptr) continue;
+      if (const auto read = lags.of(*group); !read.empty())
+        silence.topic = topics.topics.topics()[read.begin()->first].name;
+    }
+    return all;
+  }
+
+  Report report(service::ProblemQuery query, std::size_t kept_of_a_kind) const {
+    Report result(std::move(query), silences(), kept_of_a_kind);
     check_members(members, *history, now, result);
     // In an outdated copy, groups and transactions only seem to stand still.
     if (!is_current()) return result;
     check_topics(topics, *history, now, result);
-    check_services(store, nodes, result);
+    check_services(store, nodes, *history, now, result);
     return result;
   }
 
@@ -46,10 +62,11 @@ Monitor::Facts Monitor::gather() const {
   const service::TopicService& topics = *service_.logs();
   const state::TopicsView::Viewer everything{
       [](std::string_view) { return true; },
-      [&topics](PartitionId partition) { return topics.start_offset(partition, service::own_work); }};
+      [&topics](PartitionId partition) { return topics.start_offset(partition, service::own_work); },
+      service::assigned_topics_at(service_)};
   const state::Store store = service_.store()->snapshot();
   return {
-      {std::get<StatusAnswer>(service_.status()), service_.vitals()},
+      {std::get<StatusAnswer>(service_.status()), service_.vitals(), topics.node_retention()},
       {state::TopicsView(topics.logs(), everything), store.readers(), topics.transactions(), topics.now_ms()},
       store,
       consul::Nodes(service_),
@@ -61,15 +78,43 @@ void Monitor::list(service::ProblemQuery query, std::function<void(std::string)>
   Facts facts = gather();
   const Cost cost = facts.cost();
   auto write = [facts = std::move(facts), query = std::move(query)]() mutable {
-    std::string json = facts.report(query).json();
+    std::string json = facts.report(query, listed_of_a_kind_max).json(facts.topics.wall_clock_ms);
     facts.history.reset();
     return json;
   };
   service_.workers().run(cost, std::move(write), std::move(done));
 }
 
-void Monitor::look_later() {
-  timer_.expires_after(std::chrono::seconds(5));
+void Monitor::silence(service::SilenceChange change, const service::GrantPtr& grant,
+                      service::OnReply<Done> done) {
+  change_silence(*service_.store(), std::move(change), grant, service_.logs()->now_ms(), std::move(done));
+}
+
+std::function<std::string()> Monitor::metrics_for(const service::GrantPtr& grant, Cost& cost) const {
+  constexpr std::uint64_t records_of_series = 10;
+  cost.records += records_of_series * report_->series_count();
+  return [report = report_, grant] { return report->metrics_text(grant); };
+}
+
+// Nothing waits on the timer while a look is in progress.
+void Monitor::look_soon() {
+  const Time now = Time::clock::now();
+  if (now < may_hurry_at_ || timer_.cancel() == 0) return;
+  may_hurry_at_ = now + std::chrono::seconds(1);
+  look_later(std::chrono::seconds(0));
+}
+
+void Monitor::log_expired(const service::Vitals& vitals) {
+  const std::set<std::string> before = std::exchange(logged_expiries_, {});
+  for (const auto& expiry : vitals.expiries) {
+    if (!expiry.is_critical) continue;
+    if (!before.contains(expiry.subject)) service_.warn(expiry.text);
+    logged_expiries_.insert(expiry.subject);
+  }
+}
+
+void Monitor::look_later(std::chrono::seconds pause) {
+  timer_.expires_after(pause);
   timer_.async_wait([weak = weak_from_this()](const std::error_code& error) {
     if (const auto self = weak.lock(); self && !error) self->look();
   });
@@ -80,23 +125,29 @@ void Monitor::look() {
   name_.begin();
   Facts facts = gather();
   const Cost cost = facts.cost();
+  log_expired(facts.members.vitals);
   auto follow = [facts = std::move(facts)]() mutable {
     auto next = std::make_shared<History>();
-    follow_members(facts.members, *facts.history, facts.now, *next);
     if (facts.is_current()) {
       follow_groups(facts.topics, *facts.history, facts.now, *next);
+      follow_services(facts.store, *facts.history, facts.now, *next);
     } else {
-      next->standstills = facts.history->standstills;
+      *next = *facts.history;
+      next->behind_since.clear();
+      next->news.clear();
     }
+    follow_members(facts.members, *facts.history, facts.now, *next);
     facts.history = next;
-    return std::pair(std::move(next), facts.report({}).counts());
+    return std::pair(std::move(next), std::make_shared<const Report>(facts.report({}, series_of_a_kind_max)));
   };
   service_.workers().run(cost, std::move(follow), [weak = weak_from_this()](auto result) {
     const auto self = weak.lock();
     if (!self) return;
-    self->counts_ = result.second;
+    self->report_ = std::move(result.second);
+    for (const std::string& line : result.first->news) self->service_.warn(line);
     // Freeing a large history takes milliseconds, so a worker always has the last reference to it.
-    if (auto old = std::exchange(self->history_, std::move(result.first)); !old->standstills.empty())
+    if (auto old = std::exchange(self->history_, std::move(result.first));
+        !old->standstills.empty() || !old->losses.empty() || !old->registrations.empty())
       self->service_.workers().put_aside([old = std::move(old)]() mutable { return old.reset(), true; },
                                          [](bool) {});
     self->look_later();
@@ -105,9 +156,11 @@ void Monitor::look() {
 
 void Monitor::tell_metrics(metrics::Exposition& exposition) const {
   std::vector<metrics::Exposition::Sample> samples;
-  for (std::size_t kind = 0; kind < counts_.size(); ++kind)
-    samples.push_back({{{"kind", kind_names.at(kind)}}, static_cast<double>(counts_.at(kind))});
+  for (std::size_t kind = 0; kind < kinds.size(); ++kind)
+    samples.push_back({{{"kind", kinds.at(kind).name}}, static_cast<double>(report_->counts().at(kind))});
   exposition.gauges("bellwether_problems", "Problems that bellwetherctl doctor lists, by kind.", samples);
+  exposition.counter("bellwether_lost_messages_total", "Messages that were deleted before a group read them.",
+                     static_cast<double>(history_->lost_messages));
 }
 
 }  // namespace bellwether::problems

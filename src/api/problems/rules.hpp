@@ -5,6 +5,7 @@
 #include <chrono>
 #include <map>
 #include <string>
+#include <vector>
 
 #include "api/consul/nodes.hpp"
 #include "api/problems/report.hpp"
@@ -20,6 +21,10 @@ constexpr std::chrono::seconds behind_after{15};
 constexpr std::chrono::seconds stalled_after{90};
 // This time applies to a group without consumers, and to a transaction that holds back only its own messages.
 constexpr std::chrono::minutes abandoned_after{15};
+// A consumer that begins at the end of a quiet partition has nothing to commit, and looks like one that is stuck at
+// the first message. So a partition without a commit gets this long, unless a message arrives.
+constexpr std::chrono::hours uncommitted_after{24};
+constexpr std::uint64_t clock_skew_ms_max = 60'000;
 
 using Time = std::chrono::steady_clock::time_point;
 
@@ -28,14 +33,28 @@ struct History {
   struct Standstill {
     Offset offset = 0;
     Time since;
+    // The group has no commit in the partition, and no message has arrived since it ended at `offset`.
+    bool is_quiet = false;
+  };
+  struct Loss {
+    // The deleted messages before this offset have been counted.
+    Offset counted_end = 0;
+    std::uint64_t messages = 0;
   };
   std::map<NodeId, Time> behind_since;
   std::map<std::string, std::map<PartitionId, Standstill>> standstills;
+  std::map<std::pair<std::string, PartitionId>, Loss> losses;
+  std::uint64_t lost_messages = 0;
+  // The map says when this member first saw each revision that registered a TTL check.
+  std::map<Revision, Time> registrations;
+  // These lines for the node's log describe what has changed since the previous history.
+  std::vector<std::string> news;
 };
 
 struct MemberFacts {
   StatusAnswer status;
   service::Vitals vitals;
+  service::NodeRetention retention = {};
 };
 
 struct TopicFacts {
@@ -45,13 +64,16 @@ struct TopicFacts {
   std::uint64_t wall_clock_ms = 0;
 };
 
-// These two fill in `next`, from the facts and the history before them.
+// These functions fill in `next`, from the facts and the history before them.
 void follow_members(const MemberFacts& facts, const History& before, Time now, History& next);
 void follow_groups(const TopicFacts& facts, const History& before, Time now, History& next);
+void follow_services(const state::Store& store, const History& before, Time now, History& next);
 
+void check_setup(const MemberFacts& facts, Report& report);
 void check_members(const MemberFacts& facts, const History& history, Time now, Report& report);
 void check_topics(const TopicFacts& facts, const History& history, Time now, Report& report);
-void check_services(const state::Store& store, const consul::Nodes& nodes, Report& report);
+void check_services(const state::Store& store, const consul::Nodes& nodes, const History& history, Time now,
+                    Report& report);
 
 inline std::chrono::milliseconds time_between(Time since, Time now) {
   return std::chrono::duration_cast<std::chrono::milliseconds>(now - since);

@@ -1,8 +1,11 @@
 // The problems of transactions and consumer groups.
 #include <algorithm>
+#include <limits>
+#include <set>
 #include <unordered_map>
 
 #include "api/problems/rules.hpp"
+#include "base/printable.hpp"
 #include "service/waiting_clients.hpp"
 
 namespace bellwether::problems {
@@ -10,6 +13,13 @@ namespace {
 
 using Partition = state::TopicsView::Partition;
 using std::chrono::milliseconds;
+
+// This offset marks the standstill of a partition that has got messages, and has no commit.
+constexpr Offset never_committed = std::numeric_limits<Offset>::max();
+constexpr std::size_t news_max = 20;
+constexpr const char* dropped_topic_advice =
+    "If the group no longer needs the topic, delete its offsets there, which loses the record of what it has "
+    "read:";
 
 class TopicRules {
  public:
@@ -49,11 +59,22 @@ class TopicRules {
   void check_waiting(const state::ConsumerGroup& group, Report& report) const;
   // Returns the transaction for which a consumer at this offset waits, or null.
   const state::OpenTransaction* holder_of(const state::CommittedOffset& offset) const;
-  Time unchanged_since(const state::ConsumerGroup& group, const state::CommittedOffset& offset) const;
+  // Returns the group's offsets. In an assigned topic, a partition without a commit counts from its oldest message.
+  std::vector<state::CommittedOffset> positions_of(const state::ConsumerGroup& group,
+                                                   const std::set<std::size_t>& assigned) const;
+  History::Standstill standstill_of(const state::ConsumerGroup& group, const Partition& partition) const;
+  void follow_loss(const state::ConsumerGroup& group, const state::CommittedOffset& offset,
+                   const Partition& partition, History& next) const;
+  void advise(const state::ConsumerGroup& group, const state::CommittedOffset& offset,
+              const Partition& partition, bool is_dropped, Problem& stall) const;
+  Problem loss_of(const state::ConsumerGroup& group, const Partition& partition, std::uint64_t messages,
+                  bool is_dropped) const;
   Problem about(const state::OpenTransaction& open, const Partition& partition, const Report& report) const;
   std::optional<Problem> stall_of(const state::ConsumerGroup& group, const state::CommittedOffset& offset,
-                                  const Partition& partition, const Report& report) const;
+                                  const Partition& partition, bool is_dropped, const Report& report) const;
 
+  // Assignments may name far more partitions than there can be committed offsets, so only so many are followed.
+  mutable std::uint64_t uncommitted_left_ = state::GroupLimits().places_max;
   const TopicFacts& facts_;
   const History& history_;
   const Time now_;
@@ -77,23 +98,68 @@ const state::OpenTransaction* TopicRules::holder_of(const state::CommittedOffset
   return offset.next == hold->second.from || offset.next + 1 == hold->second.from ? hold->second.by : nullptr;
 }
 
+std::vector<state::CommittedOffset> TopicRules::positions_of(const state::ConsumerGroup& group,
+                                                             const std::set<std::size_t>& assigned) const {
+  std::vector<state::CommittedOffset> positions;
+  group.visit_places([&](const state::CommittedOffset& offset) {
+    if (find(offset.part) != nullptr) positions.push_back(offset);
+  });
+  for (const std::size_t topic : assigned) {
+    for (const Partition& partition : facts_.topics.partitions_of(facts_.topics.topics()[topic])) {
+      if (uncommitted_left_ == 0) return positions;
+      if (group.find(partition.id) != nullptr) continue;
+      --uncommitted_left_;
+      positions.push_back({partition.id, partition.first, nullptr});
+    }
+  }
+  return positions;
+}
+
 // The time of the last commit would not do, because a stuck consumer may commit the same offset again and again.
-Time TopicRules::unchanged_since(const state::ConsumerGroup& group,
-                                 const state::CommittedOffset& offset) const {
+History::Standstill TopicRules::standstill_of(const state::ConsumerGroup& group,
+                                              const Partition& partition) const {
+  const state::CommittedOffset* committed = group.find(partition.id);
+  const History::Standstill fresh{committed != nullptr ? committed->next : partition.committed_end, now_,
+                                  committed == nullptr};
   const auto known = history_.standstills.find(group.name());
-  if (known == history_.standstills.end()) return now_;
-  const auto standstill = known->second.find(offset.part);
-  if (standstill == known->second.end() || standstill->second.offset != offset.next) return now_;
-  return standstill->second.since;
+  if (known == history_.standstills.end() || !known->second.contains(partition.id)) return fresh;
+  const History::Standstill& before = known->second.at(partition.id);
+  if (before.offset == fresh.offset && before.is_quiet == fresh.is_quiet) return before;
+  if (committed != nullptr) return fresh;
+  return {never_committed, before.offset == never_committed ? before.since : now_};
+}
+
+// A loss is logged when it begins, and with its total when the group goes on.
+void TopicRules::follow_loss(const state::ConsumerGroup& group, const state::CommittedOffset& offset,
+                             const Partition& partition, History& next) const {
+  const std::pair key(group.name(), offset.part);
+  const bool was_losing = history_.losses.contains(key);
+  const bool is_losing = partition.gaps.count(offset.next, partition.deleted_end) > 0;
+  History::Loss loss = was_losing ? history_.losses.at(key) : History::Loss();
+  if (is_losing) {
+    const std::uint64_t more =
+        partition.gaps.count(std::max(offset.next, loss.counted_end), partition.deleted_end);
+    next.losses[key] = loss = {std::max(loss.counted_end, partition.deleted_end), loss.messages + more};
+    next.lost_messages += more;
+  }
+  if (is_losing == was_losing || next.news.size() >= news_max) return;
+  next.news.push_back("the group " + printable(group.name()) +
+                      (is_losing ? " has lost " : " goes on after losing ") +
+                      plural(loss.messages, "message") + " in partition " + number_of(partition) + " of " +
+                      topic_of(partition) + ", deleted before the group read them");
 }
 
 void TopicRules::follow(const state::ConsumerGroup& group, History& next) const {
-  group.visit_places([&](const state::CommittedOffset& offset) {
-    const Partition* partition = find(offset.part);
+  for (const state::CommittedOffset& offset : positions_of(group, facts_.topics.assigned_to(group))) {
+    const Partition& partition = *find(offset.part);
+    follow_loss(group, offset, partition, next);
     // Waiting for a transaction does not count, or the group would look stuck as soon as that has ended.
-    if (partition != nullptr && partition->kept_from(offset.next) > 0 && holder_of(offset) == nullptr)
-      next.standstills[group.name()][offset.part] = {offset.next, unchanged_since(group, offset)};
-  });
+    if (partition.kept_from(offset.next) > 0 && holder_of(offset) == nullptr) {
+      next.standstills[group.name()][offset.part] = standstill_of(group, partition);
+    } else if (group.find(offset.part) == nullptr) {
+      next.standstills[group.name()][offset.part] = {partition.committed_end, now_, true};
+    }
+  }
 }
 
 Problem TopicRules::about(const state::OpenTransaction& open, const Partition& partition,
@@ -107,7 +173,9 @@ Problem TopicRules::about(const state::OpenTransaction& open, const Partition& p
                                "only its own messages:"
                              : "Ask an operator to find its producer, or to abort it.",
           .command = may_name ? command_on("transactions abort", open.id) : "",
-          .topic = topic_of(partition)};
+          .topic = topic_of(partition),
+          .inspect = "bellwetherctl transactions",
+          .age = age_of(open)};
 }
 
 void TopicRules::check(const state::OpenTransaction& open, Report& report) const {
@@ -122,35 +190,76 @@ void TopicRules::check(const state::OpenTransaction& open, Report& report) const
   for (const auto& [topic, partition] : first_of_topic) report.add(about(open, *partition, report));
 }
 
+void TopicRules::advise(const state::ConsumerGroup& group, const state::CommittedOffset& offset,
+                        const Partition& partition, bool is_dropped, Problem& stall) const {
+  std::string flags = "--topic " + topic_of(partition);
+  if (group.members() == 0) {
+    stall.summary += " and no Kafka consumer";
+    stall.advice =
+        "Start or repair its consumers. If the whole group is unused, delete its offsets in all topics, "
+        "which loses the record of what it has read:";
+    flags = "--remove";
+  } else if (is_dropped) {
+    stall.summary += ", and none of its consumers is assigned that topic";
+    stall.advice = dropped_topic_advice;
+    flags += " --remove";
+  } else {
+    const bool has_commit = group.find(offset.part) != nullptr;
+    if (!has_commit) stall.summary += " and no commit yet";
+    stall.advice =
+        "Check the consumer's log. If it fails on that message, stop the consumers and skip the message, "
+        "which is then lost to this group:";
+    flags += " --partition " + number_of(partition) +
+             (has_commit ? " --shift +1" : " --create --to " + std::to_string(offset.next + 1));
+  }
+  stall.command = command_on("group", group.name(), flags);
+}
+
 std::optional<Problem> TopicRules::stall_of(const state::ConsumerGroup& group,
                                             const state::CommittedOffset& offset, const Partition& partition,
-                                            const Report& report) const {
+                                            bool is_dropped, const Report& report) const {
   const std::uint64_t lag = partition.kept_from(offset.next);
   if (lag == 0) return std::nullopt;
   if (const state::OpenTransaction* holder = holder_of(offset)) {
     if (!report.has_lasted(age_of(*holder), stalled_after)) return std::nullopt;
+    if (report.is_silenced(Kind::old_transaction, topic_of(partition), age_of(*holder))) return std::nullopt;
     Problem problem = about(*holder, partition, report);
     problem.kind = Kind::stalled_group;
     problem.summary.insert(0, "the group " + group.name() + " cannot advance: ");
     return problem;
   }
-  const milliseconds age = time_between(unchanged_since(group, offset), now_);
-  const bool has_consumers = group.members() > 0;
-  if (!report.has_lasted(age, has_consumers ? stalled_after : abandoned_after)) return std::nullopt;
-  return Problem{.kind = Kind::stalled_group,
-                 .summary = "the group " + group.name() + " has stayed at offset " +
-                            std::to_string(offset.next) + " in partition " + number_of(partition) + " of " +
-                            topic_of(partition) + " for " + age_in_words(age) + ", with a lag of " +
-                            std::to_string(lag) + (has_consumers ? "" : " and no Kafka consumer"),
-                 .advice = has_consumers ? "Check the consumer's log. If it fails on that message, stop the "
-                                           "consumers and skip the message:"
-                                         : "Start or repair its consumers. If the whole group is unused, "
-                                           "delete its offsets in all topics:",
-                 .command = command_on("group", group.name(),
-                                       has_consumers ? "--topic " + topic_of(partition) + " --partition " +
-                                                           number_of(partition) + " --shift +1"
-                                                     : "--remove"),
-                 .topic = topic_of(partition)};
+  const History::Standstill standstill = standstill_of(group, partition);
+  const milliseconds age = time_between(standstill.since, now_);
+  const milliseconds allowed = group.members() > 0 && !is_dropped ? stalled_after : abandoned_after;
+  if (!report.has_lasted(age, standstill.is_quiet ? uncommitted_after : allowed)) return std::nullopt;
+  Problem stall{.kind = Kind::stalled_group,
+                .summary = "the group " + group.name() + " has stayed at offset " +
+                           std::to_string(offset.next) + " in partition " + number_of(partition) + " of " +
+                           topic_of(partition) + " for " + age_in_words(age) + ", with a lag of " +
+                           std::to_string(lag),
+                .advice = "",
+                .topic = topic_of(partition),
+                .inspect = command_on("group", group.name()),
+                .age = age};
+  advise(group, offset, partition, is_dropped, stall);
+  return stall;
+}
+
+Problem TopicRules::loss_of(const state::ConsumerGroup& group, const Partition& partition,
+                            std::uint64_t messages, bool is_dropped) const {
+  const std::string& topic = topic_of(partition);
+  const std::string flags =
+      is_dropped ? " --remove" : " --partition " + number_of(partition) + " --to earliest";
+  return {.kind = Kind::lost_messages,
+          .summary = "the group " + group.name() + " has lost " + plural(messages, "message") + " of " +
+                     topic + ", deleted before the group read them",
+          .advice = is_dropped ? dropped_topic_advice
+                               : "Lengthen the topic's retention, or add consumers. To go on with the oldest "
+                                 "message that is left:",
+          .command = command_on("group", group.name(), "--topic " + topic + flags),
+          .topic = topic,
+          .group = group.name(),
+          .inspect = command_on("group", group.name())};
 }
 
 // A token sees these clients on the same terms as the group's members.
@@ -163,48 +272,41 @@ void TopicRules::check_waiting(const state::ConsumerGroup& group, Report& report
   const auto name_topic = [this](PartitionId id) {
     return find(id) == nullptr ? std::nullopt : std::optional<std::string_view>(topic_of(*find(id)));
   };
-  if (service::refuse(grant, access::Right::operate) &&
-      (service::refuse(grant, access::Right::read) ||
-       service::refuse_partitions(grant, service::partitions_read_by(&group), name_topic)))
-    return;
+  const bool is_hidden = service::refuse(grant, access::Right::operate) &&
+                         (service::refuse(grant, access::Right::read) ||
+                          service::refuse_partitions(grant, service::partitions_read_by(&group), name_topic));
   report.add({.kind = Kind::waiting_consumers,
               .summary = "these consumers wait to join the group " + group.name() +
                          ", because its members use the other group.protocol: " + clients,
               .advice = "Give all its consumers the same group.protocol. The waiting ones take over when the "
                         "last of these members has left:",
               .command = command_on("group", group.name()),
-              .group = group.name()});
+              .group = group.name(),
+              .is_hidden = is_hidden});
 }
 
-// A group has at most one problem of each kind for each topic.
+// A group has at most one problem of each kind for each topic. The longest stall counts, because a silence may allow the shorter ones.
 void TopicRules::check(const state::ConsumerGroup& group, Report& report) const {
   check_waiting(group, report);
-  std::map<std::size_t, bool> is_stalled;
+  const std::set<std::size_t> assigned = facts_.topics.assigned_to(group);
+  std::map<std::size_t, Problem> stalls;
   std::map<std::size_t, std::pair<const Partition*, std::uint64_t>> losses;
-  group.visit_places([&](const state::CommittedOffset& offset) {
-    const Partition* partition = find(offset.part);
-    if (partition == nullptr) return;
-    if (const std::uint64_t lost = partition->gaps.count(offset.next, partition->deleted_end)) {
-      losses.try_emplace(partition->topic, partition, 0).first->second.second += lost;
-    } else if (auto stall = is_stalled[partition->topic] ? std::nullopt
-                                                         : stall_of(group, offset, *partition, report)) {
-      is_stalled[partition->topic] = true;
-      stall->group = group.name();
-      report.add(*std::move(stall));
+  for (const state::CommittedOffset& offset : positions_of(group, assigned)) {
+    const Partition& partition = *find(offset.part);
+    const bool is_dropped = !assigned.empty() && !assigned.contains(partition.topic);
+    if (const std::uint64_t lost = partition.gaps.count(offset.next, partition.deleted_end)) {
+      losses.try_emplace(partition.topic, &partition, 0).first->second.second += lost;
+    } else if (auto stall = stall_of(group, offset, partition, is_dropped, report)) {
+      if (!stalls.contains(partition.topic) || stall->age > stalls.at(partition.topic).age)
+        stalls[partition.topic] = *std::move(stall);
     }
-  });
+  }
+  for (auto& [index, stall] : stalls) {
+    stall.group = group.name();
+    report.add(std::move(stall));
+  }
   for (const auto& [index, loss] : losses) {
-    const std::string& topic = topic_of(*loss.first);
-    report.add({.kind = Kind::lost_messages,
-                .summary = "the group " + group.name() + " has lost " + plural(loss.second, "message") +
-                           " of " + topic + ", deleted before the group read them",
-                .advice = "Lengthen the topic's retention, or add consumers. To go on with the oldest "
-                          "message that is left:",
-                .command = command_on(
-                    "group", group.name(),
-                    "--topic " + topic + " --partition " + number_of(*loss.first) + " --to earliest"),
-                .topic = topic,
-                .group = group.name()});
+    report.add(loss_of(group, *loss.first, loss.second, !assigned.empty() && !assigned.contains(index)));
   }
 }
 
@@ -212,6 +314,7 @@ void TopicRules::check(const state::ConsumerGroup& group, Report& report) const 
 
 void follow_groups(const TopicFacts& facts, const History& before, Time now, History& next) {
   const TopicRules rules(facts, before, now);
+  next.lost_messages = before.lost_messages;
   facts.groups.visit([&](const state::ConsumerGroup& group) { rules.follow(group, next); });
 }
 

@@ -5,10 +5,11 @@
 
 #include "base/printable.hpp"
 #include "ctl/backup/backup_view.hpp"
-#include "ctl/cluster/member_status.hpp"
+#include "ctl/cluster/survey.hpp"
 #include "ctl/commands.hpp"
 #include "ctl/common_flags.hpp"
 #include "ctl/http_calls.hpp"
+#include "protocol/problem_kinds.hpp"
 #include "settings/readers.hpp"
 
 namespace bellwether::ctl {
@@ -23,10 +24,6 @@ Result<Json> ask_for_problems(const std::vector<std::string>& members, std::chro
                               const std::string& query = {}) {
   auto text = ask_http(members, timeout, {.target = "/v1/problems?" + query}, terms_about_logs())
                   .and_then(json_about_logs);
-  if (!text && text.error().code == std::errc::not_supported)
-    text.error().what =
-        "the member runs an older release without a list of problems: ask an upgraded member, or use "
-        "bellwetherctl status";
   return text.map([](const std::string& json) { return Json::parse(json); });
 }
 
@@ -39,34 +36,65 @@ std::string ready_to_paste(std::string command, const Options& options) {
   return command + options.login;
 }
 
-std::string show_problems(const Json& list, const Options& options) {
-  std::string text;
-  for (const Json& problem : list.at("problems")) {
-    const auto field = [&problem](const char* name) { return printable(problem.value(name, "")); };
-    text += field("severity") + ": " + field("summary") + "\n  " + field("advice") + "\n";
-    if (!field("command").empty()) text += "    " + ready_to_paste(field("command"), options) + "\n";
-  }
-  return list.at("more") == 0 ? text : text + "and " + list.at("more").dump() + " more of these kinds\n";
+std::string show_problem(const Json& problem, const Options& options) {
+  const auto field = [&problem](const char* name) { return printable(problem.value(name, "")); };
+  const auto command = [&](const std::string& introduction, const char* name) {
+    return field(name).empty() ? "" : introduction + "    " + ready_to_paste(field(name), options) + "\n";
+  };
+  return field("severity") + ": " + field("summary") + "\n" + command("  Look first:\n", "inspect") + "  " +
+         field("advice") + "\n" + command("", "command") + command("  If this is intended:\n", "silence");
 }
 
-// Some problems are known only to the member that has them, and a member that is behind knows no others.
-void merge_problems(const Json& theirs, Json& list) {
-  const auto subject_of = [](const Json& problem) {
-    const bool is_of_member = problem.contains("member");
-    return Json::array({problem.at("kind"), problem.value("member", Json()),
-                        is_of_member ? "" : problem.value("topic", ""), problem.value("group", ""),
-                        problem.value("service", "")});
-  };
-  const Json known = list.at("problems");
-  for (const Json& problem : theirs.at("problems")) {
-    if (std::any_of(known.begin(), known.end(),
-                    [&](const Json& other) { return subject_of(other) == subject_of(problem); }))
-      continue;
-    // Only the leader knows that it cannot commit, and no other problem matters as much.
-    Json& problems = list.at("problems");
-    problems.insert(problem.at("kind") == "cannot-commit" ? problems.begin() : problems.end(), problem);
+std::string show_silences(const Json& silences) {
+  std::string text;
+  for (const Json& silence : silences) {
+    const auto field = [&silence](const char* name) { return printable(silence.value(name, "")); };
+    text += "silenced: " + field("kind") + " " + field("subject") + ", " + field("terms") + "\n  " +
+            (field("summary").empty() ? "It hides nothing at the moment." : "It hides: " + field("summary")) +
+            "\n";
   }
-  list.at("more") = std::max(list.at("more"), theirs.at("more"));
+  return text;
+}
+
+std::string show_problems(const Json& list, const Options& options) {
+  std::string text;
+  for (const Json& problem : list.at("problems")) text += show_problem(problem, options);
+  if (list.at("more") != 0) text += "and " + list.at("more").dump() + " more of these kinds\n";
+  if (const int hidden = list.value("hidden", 0); hidden > 0)
+    text += std::to_string(hidden) + (hidden == 1 ? " problem is" : " problems are") +
+            " hidden, because this token lacks the permission read for some topics\n";
+  return text + show_silences(list.value("silences", Json::array()));
+}
+
+Result<std::string> send_silence(const Options& options) {
+  const ProblemOptions& silence = options.problem;
+  std::string target =
+      "/v1/silences?kind=" + silence.kind + "&subject=" + client::percent_encoded(silence.subject);
+  if (silence.length) target += "&for=" + std::to_string(silence.length->count()) + "ms";
+  if (silence.pause) target += "&pause=" + std::to_string(silence.pause->count()) + "ms";
+  if (!silence.reason.empty()) target += "&reason=" + client::percent_encoded(silence.reason);
+  return ask_http(options.members, options.timeout,
+                  {.method = silence.removes ? "DELETE" : "PUT", .target = target}, terms_about_logs())
+      .and_then(json_about_logs);
+}
+
+// After a change only that silence is shown, which makes a mistyped subject obvious.
+int list_silences(const Options& options) {
+  const ProblemOptions& wanted = options.problem;
+  const auto diagnosis = diagnose(survey(options, ""), "");
+  if (!diagnosis)
+    return wanted.kind.empty() ? not_done(diagnosis.error().what)
+                               : print_done(options, "the silence is stored");
+  const Json list = Json::parse(diagnosis->json);
+  Json shown = Json::array();
+  for (const Json& silence : list.at("silences")) {
+    if ((wanted.kind.empty() || silence.at("kind") == wanted.kind) &&
+        (wanted.subject.empty() || silence.at("subject") == wanted.subject))
+      shown.push_back(silence);
+  }
+  if (options.json) return print(Json{{"silences", shown}}.dump() + "\n");
+  if (shown.empty()) return print(wanted.kind.empty() ? "nothing is silenced\n" : "the silence is stored\n");
+  return print(show_silences(shown));
 }
 
 }  // namespace
@@ -81,7 +109,58 @@ settings::Command define_doctor(Options& options) {
        .help = "report stalled groups, open transactions and lagging members after this time",
        .reader =
            settings::into_duration(options.after, std::chrono::seconds(1), {}, std::chrono::days(366))});
+  doctor.flags.push_back(
+      {.names = "--only",
+       .value = "SCOPE",
+       .help = "report only the problems of the cluster, or of applications",
+       .reader = settings::into_choice(options.problem.scope, {"cluster", "applications"})});
+  doctor.flags.push_back({.names = "--quiet,-q",
+                          .help = "print nothing if there is no problem, as cron needs it",
+                          .reader = settings::into_switch(options.problem.is_quiet)});
   return doctor;
+}
+
+settings::Command define_silence(Options& options) {
+  ProblemOptions& to = options.problem;
+  std::vector<std::string> kinds;
+  for (const auto& kind : problems::kinds) kinds.emplace_back(kind.name);
+  settings::Reader kind_reader = settings::into_choice(to.kind, kinds);
+  // The list is too long for --help, and an error shows it.
+  kind_reader.choices.clear();
+  const auto into_length = [](auto& length) {
+    return settings::into_duration(length, std::nullopt, std::chrono::seconds(1), std::chrono::days(3660));
+  };
+  auto silence =
+      talking(Command::silence, "silence a problem for doctor and the alerts, or list the silences", options);
+  silence.flags.insert(
+      silence.flags.end(),
+      {{.names = "KIND", .help = "the kind of problem, such as stalled-group", .reader = kind_reader},
+       {.names = "SUBJECT",
+        .help = "its group, topic, service, member id, flag, limit or token",
+        .reader = settings::into_text(to.subject)},
+       {.names = "--for",
+        .value = "DURATION",
+        .help = "end the silence after this time; it lasts for good by default",
+        .reader = into_length(to.length),
+        .is_never_empty = true,
+        .needs = "KIND"},
+       {.names = "--pause",
+        .value = "DURATION",
+        .help = "still report a stall that lasts this long, such as 25h for a nightly job",
+        .reader = into_length(to.pause),
+        .is_never_empty = true,
+        .needs = "KIND"},
+       {.names = "--reason",
+        .value = "TEXT",
+        .help = "a note for other operators",
+        .reader = settings::into_text(to.reason),
+        .needs = "KIND"},
+       {.names = "--remove",
+        .help = "end the silence now",
+        .reader = settings::into_switch(to.removes),
+        .excludes = {"--for", "--pause", "--reason"},
+        .needs = "KIND"}});
+  return silence;
 }
 
 std::optional<std::string> problems_at(const std::string& member, const Options& options) {
@@ -93,33 +172,30 @@ std::string problems_of(const std::string& kind, const std::string& name, const 
   if (options.has_older_name) return {};
   const auto list =
       ask_for_problems(options.members, optional_list_within, kind + "=" + client::percent_encoded(name));
-  return list && !list->at("problems").empty() ? "\n" + show_problems(*list, options) : "";
+  const std::string text = list ? show_problems(*list, options) : "";
+  return text.empty() ? text : "\n" + text;
 }
 
 int run_doctor(const Options& options) {
   const std::string query = options.after ? "after=" + std::to_string(options.after->count()) + "ms" : "";
-  auto list = ask_for_problems(options.members, options.timeout, query);
-  if (!list) return not_done(list.error().what);
-  const StatusAnswer status = status_of_any(options).value_or(StatusAnswer());
-  if (status.members.empty()) {
-    const std::string incomplete = "no member has listed the members, so the check is incomplete";
-    if (list->at("problems").empty()) return not_done(incomplete + "; try again");
-    // A new node behind a firewall never learns the members, but knows what is wrong.
-    warn(incomplete);
-  }
-  for (const MemberStatus& member : status.members) {
-    if (member.id == status.id || !member.reachable || member.version.empty()) continue;
-    if (const auto theirs = ask_for_problems({member.address}, optional_list_within, query)) {
-      merge_problems(*theirs, *list);
-    } else {
-      warn("member " + std::to_string(number(member.id)) +
-           " was not asked for its own problems: " + theirs.error().what);
-    }
-  }
-  const bool is_healthy = list->at("problems").empty();
+  const auto diagnosis = diagnose(survey(options, query), options.problem.scope);
+  if (!diagnosis) return not_done(diagnosis.error().what);
+  const Json list = Json::parse(diagnosis->json);
+  const bool is_healthy = list.at("problems").empty();
+  if (is_healthy && options.problem.is_quiet) return 0;
+  const char* verdict = list.at("hidden") == 0 ? "no problems\n" : "this token sees no problem\n";
   const std::string text =
-      (is_healthy ? "no problems\n" : show_problems(*list, options)) + bucket_lines(status);
-  return print(options.json ? list->dump() + "\n" : text) == 0 && is_healthy ? 0 : 1;
+      (is_healthy ? verdict : "") + show_problems(list, options) + bucket_lines(diagnosis->status);
+  return print(options.json ? diagnosis->json + "\n" : text) == 0 && is_healthy ? 0 : 1;
+}
+
+int run_silence(const Options& options) {
+  if (options.problem.kind.empty()) return list_silences(options);
+  const auto sent = send_silence(options);
+  if (!sent && sent.error().code == std::errc::not_supported)
+    return not_done("the member runs an older release without silences: ask an upgraded member");
+  if (!sent) return not_done(sent.error().what);
+  return options.problem.removes ? print_done(options, "the silence is removed") : list_silences(options);
 }
 
 }  // namespace bellwether::ctl

@@ -1,4 +1,4 @@
-// ctl/cluster/problems_view.hpp: bellwetherctl doctor, and the same problems in the output of other commands (docs/doctor.md).
+// ctl/cluster/problems_view.hpp: bellwetherctl doctor and silence, and the same problems in the output of other commands (docs/doctor.md).
 // Threads: one.
 #pragma once
 
@@ -11,6 +11,7 @@
 namespace bellwether::ctl {
 
 settings::Command define_doctor(Options& options);
+settings::Command define_silence(Options& options);
 
 // Returns the problems in words, which are empty if there is none. Returns nullopt if the member does not list them.
 std::optional<std::string> problems_at(const std::string& member, const Options& options);

@@ -24,6 +24,7 @@ asio::awaitable<void> say_hello(std::string address, Packet hello) {
 OtherClusters::OtherClusters(asio::io_context& io, std::vector<std::string> seeds, Hello own, OwnState state)
     : io_(io), seeds_(std::move(seeds)), own_(std::move(own)), state_(std::move(state)), timer_(io) {
   own_.key.clear();
+  own_.shared_flags.clear();
   if (!seeds_.empty()) look_after(asks_first_after);
 }
 
@@ -39,13 +40,15 @@ void OtherClusters::look() {
   look_after(asks_every);
   std::vector<std::string> strangers = seeds_;
   for (const auto& [id, member] : state_().members().all()) std::erase(strangers, member.address);
-  if (strangers.empty()) return;
+  if (strangers.empty()) return found_at_.clear();
   auto done = [this](const std::vector<Inquiry::Finding>& findings) { on_findings(findings); };
   std::make_shared<Inquiry>(io_, std::move(strangers), answers_within, std::move(done))->start();
 }
 
 void OtherClusters::on_findings(const std::vector<Inquiry::Finding>& findings) {
+  found_at_.clear();
   for (const auto& other : strangers_among(findings, own_.cluster, state_().former())) {
+    found_at_ = other.own_address();
     if (!known_.insert(other.status.cluster).second) continue;
     log::warn("there are two clusters: " + other.own_address() + " (--clusterip) is a member of " +
               other.status.cluster + ", and this node one of " + own_.cluster +

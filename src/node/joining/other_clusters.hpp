@@ -28,6 +28,8 @@ class OtherClusters {
   // `own` is the hello of this node. A stranger gets it without the cluster's key.
   OtherClusters(asio::io_context& io, std::vector<std::string> seeds, Hello own, OwnState state);
   void stop() { timer_.cancel(); }
+  // Returns an address at which the last look has found another cluster, or an empty text.
+  const std::string& found_at() const { return found_at_; }
 
  private:
   void look_after(std::chrono::seconds pause);
@@ -41,6 +43,7 @@ class OtherClusters {
   OwnState state_;
   // The other clusters that the log has named.
   std::set<std::string> known_;
+  std::string found_at_;
   // The steps of the core cannot take its place, since a node alone makes none.
   asio::steady_timer timer_;
 };

@@ -9,6 +9,7 @@ namespace bellwether::node {
 
 void ServiceReception::hand_over_to(service::Service& member) {
   member_ = &member;
+  member.offer_group_members(group_members());
   for (const auto& waiting : std::exchange(waiting_, {})) {
     if (const auto joined = waiting.lock()) (*joined)();
   }

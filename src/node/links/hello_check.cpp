@@ -22,6 +22,7 @@ Hello hello_to(const OwnName& own, NodeId to) {
   hello.outside_address = own.outside_address;
   hello.rack = own.rack;
   hello.release = own.release;
+  hello.shared_flags = own.shared_flags;
   hello.accepts_bypass = true;
   return hello;
 }

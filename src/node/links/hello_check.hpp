@@ -30,6 +30,7 @@ struct OwnName {
   std::string outside_address = {};
   std::string rack = {};
   std::string release = {};
+  std::vector<std::string> shared_flags = {};
 };
 
 Hello hello_to(const OwnName& own, NodeId to);

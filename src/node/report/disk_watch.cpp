@@ -1,6 +1,7 @@
 #include "node/report/disk_watch.hpp"
 
 #include "base/size_text.hpp"
+#include "node/report/disk_outlook.hpp"
 #include "node/report/log.hpp"
 #include "protocol/limits.hpp"
 
@@ -27,15 +28,23 @@ DiskWatch::DiskWatch(asio::io_context& io, const replication::Replica& replica,
       newer_(older_),
       ticker_(io, std::chrono::milliseconds(250), [this] { look(); }) {}
 
+void DiskWatch::measure_disk(const std::filesystem::path& directory) {
+  std::error_code error;
+  const auto space = std::filesystem::space(directory, error);
+  if (!error) disk_bytes_ = space.capacity;
+}
+
 // The warning is repeated each hour, and whenever half of the space is gone again.
 void DiskWatch::look() {
   const auto now = Clock::now();
   if (now - compared_at_ >= std::chrono::seconds(5)) find_fastest();
   const auto space = store_.space();
-  if (space) report_ = {status_of(*space).free_for_messages_bytes, space->is_nearly_full()};
+  const DiskOutlook outlook = space ? outlook_of(*space, dead_bytes_(), disk_bytes_) : DiskOutlook();
+  if (space) report_ = {status_of(*space).free_for_messages_bytes, outlook.is_filling};
+  report_.foreign_bytes = outlook.is_filling ? outlook.foreign_bytes : 0;
   report_.is_space_scarce = space && space->is_scarce();
   if (space) log_cleaning(space->used_bytes, now);
-  if (!space || !space->is_nearly_full()) return;
+  if (!space || !outlook.is_filling) return;
   if (now < warns_again_at_ && 2 * space->free_for_messages() >= free_at_warning_) return;
   warns_again_at_ = now + std::chrono::hours(1);
   free_at_warning_ = space->free_for_messages();
@@ -105,7 +114,7 @@ void DiskWatch::add_to(StatusAnswer& status) const {
   if (!space) return;
   DiskStatus& disk = status.disk.emplace(status_of(*space));
   if (!status.secrets.empty()) disk.fastest_topic.clear();
-  if (space->is_nearly_full() || disk.free_for_messages_bytes == 0)
+  if (outlook_of(*space, disk.dead_bytes, disk_bytes_).is_filling || disk.free_for_messages_bytes == 0)
     status.warnings.push_back(disk_warning(disk));
 }
 

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <asio/io_context.hpp>
+#include <filesystem>
 #include <functional>
 #include <unordered_map>
 
@@ -20,6 +21,8 @@ class DiskWatch {
   DiskWatch(asio::io_context& io, const replication::Replica& replica, const storage::LogStore& store,
             std::function<std::uint64_t()> dead_bytes);
 
+  // Reads the size of the directory's file system, which shows how much other files take.
+  void measure_disk(const std::filesystem::path& directory);
   // Returns the topic's bytes per second if it grows fastest, and otherwise 0.
   std::uint64_t growth_if_fastest(TopicId topic) const { return topic == fastest_ ? bytes_per_second_ : 0; }
   // The report is up to a quarter of a second old.
@@ -54,6 +57,7 @@ class DiskWatch {
   std::uint64_t last_used_bytes_ = 0;
   std::uint64_t freed_bytes_ = 0;
   Clock::time_point logs_cleaning_at_;
+  std::uint64_t disk_bytes_ = 0;
   MemberReport report_;
   Ticker ticker_;
 };

@@ -48,6 +48,12 @@ std::vector<LimitUse> LimitWatch::uses() const {
   return all;
 }
 
+std::vector<std::string> LimitWatch::warnings() const {
+  std::vector<std::string> texts;
+  for (const auto& warning : warnings_) texts.push_back(warning.text);
+  return texts;
+}
+
 void LimitWatch::look() {
   warnings_.clear();
   for (const LimitUse& use : uses()) look(use);
@@ -56,7 +62,7 @@ void LimitWatch::look() {
 void LimitWatch::look(const LimitUse& use) {
   const auto now = Clock::now();
   Logged& logged = logged_[use.label];
-  if (use.is_nearly_reached()) warnings_.push_back(limit_warning(use));
+  if (use.is_nearly_reached()) warnings_.push_back({use.label, limit_warning(use)});
   if (use.is_nearly_reached() && now >= logged.warns_again_at) {
     logged.warns_again_at = now + std::chrono::hours(1);
     log::warn(limit_warning(use) + (use.largest_user.empty() ? "" : ", which is " + use.largest_user));

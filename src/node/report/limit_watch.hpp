@@ -10,6 +10,7 @@
 #include "metrics/exposition.hpp"
 #include "node/report/ticker.hpp"
 #include "replication/replica.hpp"
+#include "service/problems.hpp"
 
 namespace bellwether::node {
 
@@ -38,7 +39,8 @@ class LimitWatch {
         ticker_(io, std::chrono::seconds(1), [this] { look(); }) {}
 
   // The warnings are up to a second old.
-  const std::vector<std::string>& warnings() const { return warnings_; }
+  std::vector<std::string> warnings() const;
+  const std::vector<service::Vitals::Notice>& near_limits() const { return warnings_; }
   void tell_metrics(metrics::Exposition& exposition) const;
 
  private:
@@ -56,7 +58,7 @@ class LimitWatch {
   const replication::Replica& replica_;
   const OtherLimits others_;
   std::map<std::string, Logged> logged_;
-  std::vector<std::string> warnings_;
+  std::vector<service::Vitals::Notice> warnings_;
   Ticker ticker_;
 };
 

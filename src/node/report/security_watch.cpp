@@ -81,13 +81,14 @@ std::vector<transport::RecentLogins::Principal> SecurityWatch::principals() cons
   return principals;
 }
 
-std::string SecurityWatch::open_door() const {
+std::string SecurityWatch::open_door() const { return allows_plain_ ? "this node " + open_access() : ""; }
+
+std::string SecurityWatch::open_access() const {
   if (!allows_plain_) return {};
   std::set<std::string> addresses;
   for (const auto& principal : principals())
     if (!principal.secret) addresses.insert(principal.name);
-  return "this node also serves clients without TLS, and gives them every permission (--allow-open); "
-         "within "
+  return "also serves clients without TLS, and gives them every permission (--allow-open); within "
          "the last hour " +
          (addresses.empty() ? "nobody did" : "this came from " + listed(addresses));
 }
@@ -116,6 +117,49 @@ std::string SecurityWatch::end_of_certificate() const {
          ": replace its file, which is read again within ten seconds. Members and Bellwether's programs do "
          "not need "
          "it";
+}
+
+// Returns the earliest end for each name. An application that is locked out may exit, so its expired token counts for
+// an hour after its last use. Once a valid token of that name is in use, only refusals of the last minute count.
+std::map<std::string, std::uint64_t> SecurityWatch::pressing_ends(std::uint64_t now_ms) const {
+  constexpr std::uint64_t minute_ms = 60'000;
+  const auto ahead = static_cast<std::uint64_t>(std::chrono::milliseconds(announced_ahead).count());
+  const auto in_use = principals();
+  std::set<std::string> valid;
+  for (const auto& principal : in_use) {
+    if (!principal.ends_ms || *principal.ends_ms > now_ms) valid.insert(principal.name);
+  }
+  std::map<std::string, std::uint64_t> by_name;
+  for (const auto& principal : in_use) {
+    const std::uint64_t end_ms = principal.ends_ms.value_or(UINT64_MAX);
+    if (end_ms >= now_ms + ahead || (end_ms <= now_ms && valid.contains(principal.name))) continue;
+    std::uint64_t& earliest = by_name.try_emplace(principal.name, end_ms).first->second;
+    earliest = std::min(earliest, end_ms);
+  }
+  for (const auto& [name, expired] : keyring_->expired()) {
+    const std::uint64_t counts_for_ms = valid.contains(name) ? minute_ms : 60 * minute_ms;
+    if (expired.ended_ms <= now_ms && now_ms < expired.refused_ms + counts_for_ms)
+      by_name[name] = expired.ended_ms;
+  }
+  return by_name;
+}
+
+std::vector<service::Vitals::Notice> SecurityWatch::expiries() const {
+  std::vector<service::Vitals::Notice> notices;
+  if (!keyring_) return notices;
+  const std::uint64_t now_ms = wall_clock_ms();
+  for (const auto& [name, end_ms] : pressing_ends(now_ms)) {
+    const bool has_expired = end_ms <= now_ms;
+    notices.push_back({name,
+                       "the token or client certificate of " + name +
+                           (has_expired ? " has expired, so its client is refused: its last day was "
+                                        : " expires soon: its last day is ") +
+                           day_of(end_ms) + " UTC",
+                       has_expired});
+  }
+  if (std::string text = end_of_certificate(); !text.empty())
+    notices.push_back({"certificate", std::move(text), *certificate_ends_ms_ <= now_ms});
+  return notices;
 }
 
 void SecurityWatch::tell_metrics(metrics::Exposition& exposition) const {

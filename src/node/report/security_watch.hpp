@@ -8,6 +8,7 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -41,8 +42,10 @@ class SecurityWatch {
   std::vector<std::string> secrets() const;   // their marks, the newest first; empty at an open node
   std::vector<service::Service::TokenInUse> tokens() const;
   std::vector<std::string> refused() const { return principals_.refused(Clock::now()); }
-  // Returns a sentence about the tokens that expire soon, and one about the certificate. Either may be empty.
-  std::vector<std::string> expiries() const { return {ends(), end_of_certificate()}; }
+  // Returns the tokens in use and the certificate, if they have expired or will soon.
+  std::vector<service::Vitals::Notice> expiries() const;
+  // Returns a sentence without its subject if the node has --allow-open, and otherwise an empty text.
+  std::string open_access() const;
   void tell_metrics(metrics::Exposition& exposition) const;
 
  private:
@@ -54,6 +57,7 @@ class SecurityWatch {
   std::string former_secrets() const;
   std::string ends() const;
   std::string end_of_certificate() const;
+  std::map<std::string, std::uint64_t> pressing_ends(std::uint64_t now_ms) const;
   void look();
 
   const transport::RecentLogins& principals_;

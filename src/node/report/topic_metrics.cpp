@@ -40,8 +40,10 @@ TopicCensus::TopicCensus(const state::Topics& topics, state::ConsumerGroups grou
 Cost TopicCensus::cost() const {
   constexpr std::uint64_t series_of_topic = 7, series_of_offset = 2, records_of_series = 10;
   const std::uint64_t series =
-      series_of_topic * view_.topics().size() + series_of_offset * groups_.offset_count();
-  return {.records = view_.partition_count() + groups_.size() + records_of_series * series};
+      series_of_topic * view_.topics().size() +
+      series_of_offset * std::max<std::uint64_t>(groups_.offset_count(), groups_.size());
+  return {.records = view_.partition_count() + groups_.size() + records_of_series * series,
+          .bytes = groups_.bytes()};
 }
 
 std::vector<const TopicCensus::Topic*> TopicCensus::busiest_topics() const {

@@ -1,3 +1,3 @@
 bellwether_test(ctl_test
-  SOURCES member_choice_test.cpp month_test.cpp plan_test.cpp record_test.cpp tenure_test.cpp
+  SOURCES diagnosis_test.cpp member_choice_test.cpp month_test.cpp plan_test.cpp record_test.cpp tenure_test.cpp
   DEPENDS ctl_decisions)

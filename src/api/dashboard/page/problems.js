@@ -2,7 +2,7 @@
 import { get } from "./ask.js";
 import { html } from "./dom.js";
 import { badge, link, quiet } from "./widgets.js";
-import { count, visible } from "./words.js";
+import { count, plural, visible } from "./words.js";
 
 // The query may name a topic or a group.
 export const getProblems = (query) => get("/v1/problems", query);
@@ -13,14 +13,23 @@ function subjectOf({ group, topic, service }) {
   return service && link("services", service, {}, "Show the service");
 }
 
+const step = (words, command) => command && [words, html("code", {}, visible(command)), " "];
+
 function item(problem, hasLink) {
-  const { severity, summary, advice, command } = problem;
+  const { severity, summary, inspect, advice, command, silence } = problem;
   return html("li", {},
     html("p", {}, badge(severity, severity === "critical" ? "bad" : "warn"), " ",
       html("strong", {}, visible(summary[0].toUpperCase() + summary.slice(1))), " ", hasLink && subjectOf(problem)),
-    html("p", {}, visible(advice), " ", command && html("code", {}, visible(command))));
+    inspect && html("p", {}, step("Look first: ", inspect)),
+    html("p", {}, visible(advice), step(" ", command)),
+    silence && html("p", {}, step("If this is intended: ", silence)));
 }
 
-export const problemList = ({ problems, more }, hasLinks = false) => problems.length > 0
+const silenceItem = ({ kind, subject, terms, summary }) => html("li", {},
+  quiet(visible(`Silenced: ${kind} ${subject}, ${terms}.${summary && ` It hides: ${summary}`}`)));
+
+export const problemList = ({ problems, more, hidden = 0, silences = [] }, hasLinks = false) => problems.length + hidden + silences.length > 0
   && html("ul", { id: "problems", class: "card stack", "aria-label": "Problems" },
-    problems.map((problem) => item(problem, hasLinks)), more > 0 && html("li", {}, quiet(`… and ${count(more)} more of these kinds`)));
+    problems.map((problem) => item(problem, hasLinks)), more > 0 && html("li", {}, quiet(`… and ${count(more)} more of these kinds`)),
+    hidden > 0 && html("li", {}, quiet(`${plural(hidden, "problem")} hidden, because this token may not read every topic`)),
+    silences.map(silenceItem));

@@ -60,8 +60,8 @@ service::GroupMembers::Decode visible_members(const TopicCall& call, const state
 void with_confirmed_groups(const TopicCall::Ptr& call,
                            std::function<void(const state::ConsumerGroups&, GroupsJson)> done) {
   with_groups(call, [call, done = std::move(done)](const state::ConsumerGroups& groups) {
-    done(groups,
-         GroupsJson(call->topics(), *call->service().logs(), call->grant(), vocabulary_of(call->request())));
+    done(groups, GroupsJson(call->topics(), *call->service().logs(), call->grant(),
+                            vocabulary_of(call->request()), service::assigned_topics_at(call->service())));
   });
 }
 
@@ -69,7 +69,7 @@ void begin_to_list_groups(const TopicCall::Ptr& call) {
   with_confirmed_groups(call, [call](const state::ConsumerGroups& groups, GroupsJson text) {
     constexpr std::uint64_t bytes_of_a_line = 128;
     const std::uint64_t lines = groups.size() + groups.offset_count();
-    const Cost cost{.records = lines + text.partitions(), .bytes = lines * bytes_of_a_line};
+    const Cost cost{.records = lines + text.partitions(), .bytes = lines * bytes_of_a_line + groups.bytes()};
     call->answer(cost, [groups, text = std::move(text)] { return text.of_all(groups); });
   });
 }

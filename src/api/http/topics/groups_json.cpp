@@ -132,11 +132,12 @@ class GroupsJson::Writer {
 };
 
 GroupsJson::GroupsJson(const state::Topics& topics, const service::TopicService& topic_service,
-                       const service::GrantPtr& grant, const FieldNames& words)
-    : view_(
-          topics,
-          {.may_name = [&grant](std::string_view topic) { return service::may_use_log(grant, topic); },
-           .first_kept = [&](PartitionId id) { return topic_service.start_offset(id, service::own_work); }}),
+                       const service::GrantPtr& grant, const FieldNames& words,
+                       state::TopicsView::AssignedTopics assigned_topics)
+    : view_(topics,
+            {.may_name = [&grant](std::string_view topic) { return service::may_use_log(grant, topic); },
+             .first_kept = [&](PartitionId id) { return topic_service.start_offset(id, service::own_work); },
+             .assigned_topics = std::move(assigned_topics)}),
       sees_all_(service::may_use_log(grant, {})),
       words_(&words) {}
 

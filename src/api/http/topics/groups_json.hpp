@@ -19,9 +19,10 @@ namespace bellwether::http {
 class GroupsJson {
  public:
   // A group is shown with its committed offsets in the topics that the grant may use, and is hidden if it has none there. Only a grant
-  // for all topics sees groups without committed offsets (LG8).
+  // for all topics sees groups with neither committed offsets nor assignments (LG8).
   GroupsJson(const state::Topics& topics, const service::TopicService& topic_service,
-             const service::GrantPtr& grant, const FieldNames& words);
+             const service::GrantPtr& grant, const FieldNames& words,
+             state::TopicsView::AssignedTopics assigned_topics);
 
   std::size_t partitions() const { return view_.partition_count(); }
   std::string of_all(const state::ConsumerGroups& groups) const;

@@ -130,6 +130,8 @@ class Fetch final : public DelayedFetch, public std::enable_shared_from_this<Fet
   void carry_out_plan() {
     if (consumer_.quiet.has_unwatched()) return run_step(&Fetch::watch_quiet);
     if (!plan_.needs_confirmation || terms_.confirmation != Confirmation::none) return run_step(&Fetch::read);
+    // A consumer whose offset is out of range is about to commit a later one, which would hide its loss.
+    if (const auto monitor = context_->service().problems()) monitor->look_soon();
     topics_.confirm(
         [self = shared_from_this()](const auto& reply) { self->on_confirmed(reply.has_value()); });
   }

@@ -101,6 +101,20 @@ CoordinatorRuntime::Decode CoordinatorRuntime::members_of(const state::ConsumerG
   };
 }
 
+state::TopicsView::AssignedTopics CoordinatorRuntime::assigned_topics() const {
+  return [table = topics()](const state::ConsumerGroup& group) {
+    const state::GroupAssignment& stored = *group.assignment();
+    std::vector<std::string> names;
+    for (auto& member :
+         uses_consumer_protocol(&group) ? consumer_members(stored, *table, {}) : classic_members(stored)) {
+      for (auto& topic : member.assigned) {
+        if (!topic.partitions.empty()) names.push_back(std::move(topic.name));
+      }
+    }
+    return names;
+  };
+}
+
 TopicTablePtr CoordinatorRuntime::topics() const {
   const state::Topics& topics = service_.logs()->logs();
   if (topics_ && topics_->version() == topics.partition_changes()) return topics_;

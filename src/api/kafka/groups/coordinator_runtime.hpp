@@ -41,6 +41,7 @@ class CoordinatorRuntime : public service::GroupMembers,
   void post(Task task);
 
   Decode members_of(const state::ConsumerGroup& group) const override;
+  state::TopicsView::AssignedTopics assigned_topics() const override;
   TopicTablePtr topics() const;
 
  private:

@@ -40,6 +40,18 @@ TEST_F(SecurityWatchTest, NamesWhoUsesAnOlderSecretAndWhoseTokenEndsSoon) {
   EXPECT_THAT(door.in_words(), ElementsAre(HasSubstr("billing"), HasSubstr("batch 2")));
 }
 
+TEST_F(SecurityWatchTest, NamesAnExpiredTokenUntilItIsReplaced) {
+  const auto grant = access::Grant::read("billing put until=2025-01-31");
+  ASSERT_TRUE(grant);
+  EXPECT_TRUE(keyring->refuses_as_expired(*grant, wall_clock_ms() - 120'000));
+  ASSERT_EQ(door.expiries().size(), 1U);
+  EXPECT_THAT(door.expiries()[0].text, HasSubstr("billing has expired"));
+  come(newest, "billing");
+  EXPECT_TRUE(door.expiries().empty());
+  EXPECT_TRUE(keyring->refuses_as_expired(*grant, wall_clock_ms()));
+  EXPECT_EQ(door.expiries().size(), 1U) << "another instance still has the old token";
+}
+
 TEST_F(SecurityWatchTest, NamesWhoSpeaksWithoutTlsWhileThatIsAllowed) {
   const SecurityWatch open(io, principals, keyring, true);
   EXPECT_THAT(open.in_words(), ElementsAre(HasSubstr("nobody did")));

@@ -1,0 +1,109 @@
+#include "node/setup_watch.hpp"
+
+#include <array>
+#include <chrono>
+#include <fstream>
+#include <span>
+#include <utility>
+
+#include "base/checksum.hpp"
+#include "base/wall_clock.hpp"
+
+namespace bellwether::node {
+namespace {
+
+using FlagUnit = std::pair<std::uint64_t, const char*>;
+
+// Nothing is rounded, or two different values could look the same.
+std::string in_largest_unit(std::uint64_t amount, std::span<const FlagUnit> units) {
+  for (const auto& [size, name] : units) {
+    if (amount > 0 && amount % size == 0) return std::to_string(amount / size) + name;
+  }
+  return amount == 0 ? "none" : std::to_string(amount);
+}
+
+std::string exact_duration(std::chrono::milliseconds length) {
+  static constexpr auto units =
+      std::to_array<FlagUnit>({{86'400'000, "d"}, {3'600'000, "h"}, {60'000, "m"}, {1'000, "s"}, {1, "ms"}});
+  return in_largest_unit(static_cast<std::uint64_t>(length.count()), units);
+}
+
+std::string exact_size(std::uint64_t bytes) {
+  static constexpr auto units = std::to_array<FlagUnit>({{1U << 30, "G"}, {1U << 20, "M"}, {1U << 10, "K"}});
+  return in_largest_unit(bytes, units);
+}
+
+// The result is never 0, which stands for no value.
+std::uint64_t short_checksum(std::span<const std::byte> bytes, std::uint64_t seed = 0) {
+  return 1 + Checksum::of(bytes, seed) % 999'999'999;
+}
+
+std::string checksum_in_words(std::uint64_t checksum) {
+  return checksum == 0 ? "none" : "the checksum " + std::to_string(checksum);
+}
+
+}  // namespace
+
+std::vector<std::string> shared_flags(const Options& options) {
+  // A collector's URL may contain a key.
+  const std::string traces = options.traces ? options.traces->text() : "";
+  std::vector<std::string> flags = {
+      "default-partitions=" + std::to_string(options.default_partitions),
+      "default-retention=" + exact_duration(options.default_retention),
+      "default-retention-bytes=" + exact_size(options.default_retention_bytes),
+      options.no_new_logs ? "no-new-topics=true" : "no-new-topics=false",
+      "rebalance-delay=" + exact_duration(options.initial_rebalance_delay),
+      "consumer-session-timeout=" + exact_duration(options.consumer_session_timeout),
+      "store-bytes=" + exact_size(options.store_bytes),
+      "dns-domain=" + options.dns_domain,
+      "datacenter=" + options.datacenter,
+      "traces=" + checksum_in_words(traces.empty() ? 0 : short_checksum(std::as_bytes(std::span(traces)))),
+      "bucket=" + (options.bucket ? options.bucket->url + options.bucket->prefix : "none")};
+  if (options.bucket) {
+    flags.push_back("bucket-key=" + options.bucket->cipher.mark());
+    flags.push_back("bucket-history=" + exact_duration(options.bucket_history));
+  }
+  return flags;
+}
+
+SetupWatch::SetupWatch(NodeId self, const Options& options)
+    : self_(self), keyring_(options.keyring), restore_note_(options.data_directory / "restored-from-bucket") {
+  members_[self] = {.flags = shared_flags(options), .clock_ahead_ms = 0};
+  if (!options.bucket) std::getline(std::ifstream(restore_note_), unused_bucket_);
+}
+
+std::uint64_t SetupWatch::checksum_of_secrets() const {
+  if (!keyring_) return 0;
+  std::uint64_t checksum = 0;
+  for (const access::Keys& keys : keyring_->all())
+    checksum = short_checksum(std::as_bytes(std::span(keys.mark())), checksum);
+  return checksum;
+}
+
+void SetupWatch::on_heartbeat(NodeId from, const MemberReport& report) {
+  if (report.clock_ms == 0) return;
+  Member& member = members_[from];
+  member.clock_ahead_ms = static_cast<std::int64_t>(report.clock_ms - wall_clock_ms());
+  member.secrets = report.secrets;
+}
+
+void SetupWatch::add_to(MemberReport& report) const {
+  report.clock_ms = wall_clock_ms();
+  report.secrets = checksum_of_secrets();
+}
+
+void SetupWatch::add_to(service::Vitals& vitals) {
+  members_[self_].secrets = checksum_of_secrets();
+  for (auto& [id, shown] : vitals.members) {
+    const Member& member = members_[id];
+    shown.shared_flags = member.flags;
+    shown.clock_ahead_ms = member.clock_ahead_ms;
+    if (member.clock_ahead_ms) shown.shared_flags.push_back("secret=" + checksum_in_words(member.secrets));
+  }
+  std::error_code ignored;
+  if (!unused_bucket_.empty() && !vitals.is_disk_stalled && !std::filesystem::exists(restore_note_, ignored))
+    unused_bucket_.clear();
+  vitals.unused_bucket = unused_bucket_;
+}
+
+}  // namespace bellwether::node

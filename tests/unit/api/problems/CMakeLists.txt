@@ -1,0 +1,1 @@
+bellwether_test(problems_test SOURCES rules_test.cpp DEPENDS problems)

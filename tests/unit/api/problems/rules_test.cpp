@@ -1,0 +1,350 @@
+#include "api/problems/rules.hpp"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "../../service/fake_node.hpp"
+#include "service/waiting_clients.hpp"
+
+namespace bellwether::problems::rules_test {
+namespace {
+
+using namespace std::chrono_literals;
+using testing::HasSubstr;
+using testing::Not;
+
+// Each test begins with three healthy members, and with ten messages in each of the topics `orders` and `legacy`.
+class Rules : public testing::Test {
+ protected:
+  Rules() {
+    facts.status.id = NodeId{1};
+    facts.status.leader = LeaderInfo{NodeId{1}, "n1"};
+    for (const unsigned id : {1U, 2U, 3U}) {
+      MemberStatus& added = facts.status.members.emplace_back();
+      added.id = NodeId{id};
+      added.vote = added.reachable = true;
+      added.leads = id == 1;
+      vitals_of(id) = {.shared_flags = {"store-bytes=64M"}, .clock_ahead_ms = 0};
+    }
+    for (const char* name : {"orders", "legacy"}) {
+      EXPECT_TRUE(topics.set({name, 1}, TopicId{topics.all().size() + 100}));
+      append(name, 10);
+    }
+    EXPECT_EQ(found(), "");
+  }
+
+  MemberStatus& member(unsigned id) { return facts.status.members.at(id - 1); }
+  service::Vitals::Member& vitals_of(unsigned id) { return facts.vitals.members[NodeId{id}]; }
+  PartitionId partition(const char* topic) const { return topics.find(topic)->partitions[0]; }
+  void append(const char* topic, std::uint32_t count) {
+    const PartitionId id = partition(topic);
+    EXPECT_NE(topics.place({.count = count, .part = id, .offset = topics.find(id)->next}, true), nullptr);
+  }
+  void commit(const char* topic, Offset offset, const std::string& group = "billing") {
+    const command::GroupFence fence{.generation = 0};
+    EXPECT_FALSE(groups.run(command::CommitOffsets{group, {{partition(topic), offset}}, false, fence}));
+  }
+  // The member is assigned the topic `orders`.
+  void join(const std::string& metadata = "") {
+    EXPECT_FALSE(groups.run(command::StoreAssignment{.reader = "billing", .members = 1, .bytes = metadata}));
+  }
+  bool silence(const service::SilenceChange& change) {
+    bool is_done = false;
+    change_silence(node.keys, change, query.grant, now_ms(),
+                   [&](const auto& reply) { is_done = reply.has_value(); });
+    return is_done;
+  }
+  void log_in(const char* grant) {
+    query.grant = std::make_shared<access::Grant>(access::Grant::read(grant).value());
+  }
+
+  std::uint64_t now_ms() const { return static_cast<std::uint64_t>(time_between({}, now).count()); }
+  TopicFacts topic_facts() const {
+    const state::TopicsView::Viewer viewer{[](std::string_view) { return true; },
+                                           [this](PartitionId) { return first_kept; },
+                                           [](const auto&) { return std::vector<std::string>{"orders"}; }};
+    return {state::TopicsView(topics, viewer), groups, transactions, now_ms()};
+  }
+  Report report() {
+    Report result(query, read_silences(node.keys.store, now_ms()));
+    check_members(facts, history, now, result);
+    check_topics(topic_facts(), history, now, result);
+    check_services(node.keys.store, consul::Nodes(node), history, now, result);
+    return result;
+  }
+  Problem first() { return report().problems().at(0); }
+  // Lets the time pass after one regular look, and returns the problems' kinds and subjects.
+  std::string found(std::chrono::seconds later = 0s) {
+    History next;
+    follow_members(facts, history, now, next);
+    follow_groups(topic_facts(), history, now, next);
+    follow_services(node.keys.store, history, now, next);
+    history = next;
+    now += later;
+    std::string text;
+    const Report result = report();
+    for (const Problem& problem : result.problems()) {
+      expect_safe_advice(problem);
+      text.append(text.empty() ? "" : ", ")
+          .append(traits_of(problem.kind).name)
+          .append(" " + problem.subject);
+    }
+    return text;
+  }
+  static void expect_safe_advice(const Problem& problem) {
+    const auto destroys =
+        testing::ContainsRegex("remove|recover|--shift|--to [0-9]|--retention|abort|deregister");
+    EXPECT_THAT(problem.inspect, Not(destroys));
+    if (!testing::Value(problem.command, destroys)) return;
+    EXPECT_NE(problem.inspect, "");
+    EXPECT_THAT(problem.advice, testing::ContainsRegex("lost|delete|discards"));
+  }
+
+  MemberFacts facts;
+  state::Topics topics;
+  state::ConsumerGroups groups;
+  state::Transactions transactions = state::Transactions();
+  Offset first_kept = 0;
+  service::FakeNode node;
+  service::ProblemQuery query;
+  History history;
+  Time now;
+};
+
+TEST_F(Rules, OutagesComeFirst) {
+  facts.vitals.is_disk_stalled = true;
+  facts.vitals.commit_stall = "nothing has been committed";
+  facts.status.leader.reset();
+  facts.status.no_leader = "no majority";
+  EXPECT_EQ(found(), "cannot-commit 1, no-leader 1, disk-stalled 1");
+}
+
+TEST_F(Rules, WhatOnlyTheMemberItselfKnowsIsListedByKind) {
+  facts.vitals.other_cluster_at = "n4";
+  facts.vitals.damaged_files = 1;
+  facts.status.bucket = BucketStatus{.problems = {"the bucket hangs; check it"}};
+  facts.vitals.unused_bucket = "s3://acme";
+  facts.vitals.open_access = "serves clients without TLS";
+  facts.vitals.near_limits = {{"topics", "900 of 1000; delete some"}};
+  facts.vitals.expiries = {{"soon", "expires"}, {"past", "has expired", true}};
+  EXPECT_EQ(found(),
+            "split-cluster cluster, expiry past, damaged-files 1, backup-failing cluster, no-backup cluster, "
+            "open-access 1, limit-near topics, expiry soon");
+}
+
+TEST_F(Rules, AMemberIsDownAfterASecond) {
+  member(3).reachable = false;
+  member(3).unreachable_ms = 999;
+  EXPECT_EQ(found(), "");
+  ++member(3).unreachable_ms;
+  EXPECT_EQ(found(), "member-down 3");
+  EXPECT_THAT(first().summary, HasSubstr("not survive another failure"));
+}
+
+TEST_F(Rules, AMemberMayLagForAMoment) {
+  vitals_of(2).is_in_sync = false;
+  EXPECT_EQ(found(14s), "");
+  EXPECT_EQ(found(1s), "member-behind 2");
+}
+
+TEST_F(Rules, FewerThanThreeVotersAreTooFewUnlessTheNodeWasAlwaysAlone) {
+  member(3).vote = false;
+  EXPECT_EQ(found(), "too-few-voters cluster");
+  facts.status.members.resize(1);
+  EXPECT_EQ(found(), "");
+  facts.vitals.has_lost_members = true;
+  EXPECT_EQ(found(), "too-few-voters cluster");
+}
+
+TEST_F(Rules, FlagsAreComparedAmongTheMembersThatTellThem) {
+  vitals_of(2) = {};
+  member(2).version = "other";
+  EXPECT_EQ(found(), "mixed-versions cluster");
+  vitals_of(3).shared_flags = {"store-bytes=1G", "of-a-later-release=1"};
+  EXPECT_EQ(found(), "differing-flag store-bytes, mixed-versions cluster");
+  EXPECT_THAT(first().summary, HasSubstr("1G on member 3; 64M on member 1"));
+}
+
+TEST_F(Rules, TheClockThatDiffersFromTheOthersIsWrong) {
+  vitals_of(2).clock_ahead_ms = -60'000;
+  EXPECT_EQ(found(), "");
+  vitals_of(2).clock_ahead_ms = -61'000;
+  EXPECT_EQ(found(), "clock-skew 2");
+  vitals_of(3).clock_ahead_ms = -61'000;
+  EXPECT_EQ(found(), "clock-skew 1");
+}
+
+TEST_F(Rules, OnlyTheLeaderCompacts) {
+  vitals_of(2).report.overdue_compactions = 1;
+  EXPECT_EQ(found(), "");
+  vitals_of(1).report.overdue_compactions = 1;
+  EXPECT_EQ(found(), "compaction-overdue cluster");
+}
+
+TEST_F(Rules, AFillingDiskBlamesWhatTakesTheSpace) {
+  facts.vitals.topics = {{.name = "debug", .live_bytes = 900}, {.name = "payments", .live_bytes = 1}};
+  facts.vitals.fastest_topic = "payments";
+  vitals_of(2).report.is_disk_nearly_full = true;
+  EXPECT_EQ(found(), "disk-filling 2");
+  EXPECT_THAT(first().command, HasSubstr("topic debug"));
+  member(2).room = false;
+  vitals_of(2).report.foreign_bytes = 100'000;
+  EXPECT_EQ(found(), "disk-full 2");
+  EXPECT_THAT(first().summary, HasSubstr("other files"));
+  EXPECT_EQ(first().topic, "");
+}
+
+TEST_F(Rules, ATopicMayNotPromiseMoreThanTheNodeKeeps) {
+  facts.vitals.topics = {{.name = "long", .retain_ms = 101},
+                         {.name = "wide", .partitions = 2, .retain_bytes = 51},
+                         {.name = "fits", .retain_ms = 100, .retain_bytes = 100},
+                         {.name = "table", .retain_ms = 101, .is_compacted = true}};
+  EXPECT_EQ(found(), "");
+  facts.retention = {.age_ms = 100, .bytes = 100};
+  EXPECT_EQ(found(), "retention-at-risk long, retention-at-risk wide");
+  facts.vitals.topics[1].is_cut_short = true;
+  EXPECT_EQ(found(), "retention-cut wide, retention-at-risk long");
+}
+
+TEST_F(Rules, AGroupStallsUntilItsOffsetMoves) {
+  commit("orders", 1);
+  EXPECT_EQ(found(90s), "");
+  join();
+  commit("orders", 1);
+  EXPECT_EQ(found(), "stalled-group billing");
+  commit("orders", 2);
+  EXPECT_EQ(found(89s), "");
+  commit("orders", 10);
+  EXPECT_EQ(found(48h), "");
+}
+
+TEST_F(Rules, AGroupThatHasDroppedATopicIsNotToldToSkip) {
+  commit("orders", 10);
+  commit("legacy", 1);
+  join();
+  EXPECT_EQ(found(14min), "");
+  EXPECT_EQ(found(1min), "stalled-group billing");
+  EXPECT_EQ(first().command, "bellwetherctl group billing --topic legacy --remove");
+  first_kept = 5;
+  EXPECT_EQ(first().command, "bellwetherctl group billing --topic legacy --remove");
+}
+
+TEST_F(Rules, AGroupWithoutACommitStallsOnceAMessageArrives) {
+  join();
+  const TopicFacts seen = topic_facts();
+  EXPECT_THAT(state::TopicsView::Lags(seen.topics).of(*groups.find("billing")),
+              testing::ElementsAre(testing::Pair(testing::_, 10U)));
+  EXPECT_EQ(found(1h), "");
+  append("orders", 1);
+  EXPECT_EQ(found(89s), "");
+  append("orders", 1);
+  EXPECT_EQ(found(1s), "stalled-group billing");
+}
+
+TEST_F(Rules, ConsumersOfTheOtherProtocolWait) {
+  std::string metadata;
+  service::append_waiting_clients(metadata, {"web"});
+  join(metadata);
+  EXPECT_EQ(found(), "waiting-consumers billing");
+}
+
+TEST_F(Rules, ALossIsCountedOnceAndLoggedWhenTheGroupGoesOn) {
+  commit("orders", 2);
+  first_kept = 2;
+  EXPECT_EQ(found(), "");
+  for (const Offset kept : {5U, 5U, 9U}) {
+    first_kept = kept;
+    EXPECT_EQ(found(), "lost-messages billing");
+  }
+  commit("orders", 10);
+  EXPECT_EQ(found(), "");
+  EXPECT_EQ(history.lost_messages, 7U);
+  EXPECT_THAT(history.news, testing::ElementsAre(HasSubstr("after losing 7 messages")));
+}
+
+TEST_F(Rules, AnOldTransactionHoldsBackAGroup) {
+  state::BatchNumbers numbers{16};
+  const state::Transactions::Scope scope{1, topics, numbers};
+  ASSERT_TRUE(transactions.apply(txn::SetEpoch{"sink", {1, 0}, {}, false, 1'000}, scope));
+  ASSERT_TRUE(transactions.apply(txn::Add{"sink", {partition("orders")}}, scope));
+  ASSERT_TRUE(transactions.place({.count = 1,
+                                  .part = partition("orders"),
+                                  .is_record_batch = true,
+                                  .offset = 10,
+                                  .number = {1, 0, 0, true}},
+                                 scope));
+  append("orders", 1);
+  commit("orders", 10);
+  EXPECT_EQ(found(89s), "");
+  EXPECT_EQ(found(1s), "old-transaction orders, stalled-group billing");
+  ASSERT_TRUE(silence({"old-transaction", "orders"}));
+  EXPECT_EQ(found(), "");
+}
+
+TEST_F(Rules, ANewTtlCheckHasOneTtlForItsFirstReport) {
+  catalog::Instance instance;
+  instance.member = NodeId{1};
+  instance.service.name = instance.service.id = "web";
+  catalog::Check check;
+  check.id = "alive";
+  check.every_ms = 30'000;
+  instance.put_check(check, {});
+  const auto records = catalog::records_of(instance);
+  command::Transaction puts;
+  for (const auto& [key, record] : records) puts.operations.emplace_back(command::Put{key, record.value});
+  node.keys.run(puts, [](const auto&) {});
+  EXPECT_EQ(found(29s), "");
+  EXPECT_EQ(found(1s), "critical-service web");
+
+  facts.vitals.damaged_files = 1;
+  EXPECT_EQ(found(), "damaged-files 1, critical-service web");
+  query.scope = "cluster";
+  EXPECT_EQ(found(), "damaged-files 1");
+}
+
+TEST_F(Rules, ASilenceHoldsForOneSubjectUntilItEnds) {
+  commit("orders", 1);
+  commit("orders", 1, "nightly");
+  ASSERT_TRUE(silence({.kind = "stalled-group", .subject = "nightly", .for_ms = 3'600'000}));
+  EXPECT_EQ(found(59min), "stalled-group billing");
+  EXPECT_THAT(report().json(now_ms()), HasSubstr("the group nightly has stayed"));
+  EXPECT_THAT(report().metrics_text({}),
+              HasSubstr(R"(bellwether_silence{kind="stalled-group",subject="nightly"} 1)"));
+  EXPECT_EQ(found(1min), "stalled-group billing, stalled-group nightly");
+  ASSERT_TRUE(silence({"no-backup"}));
+  ASSERT_TRUE(silence({.kind = "no-backup", .removes = true}));
+  EXPECT_EQ(node.keys.store.bytes(), 0U) << "the silence that has ended is deleted, too";
+}
+
+TEST_F(Rules, AnAllowedPauseStillReportsAMissedRun) {
+  commit("orders", 1);
+  ASSERT_TRUE(silence({.kind = "stalled-group", .subject = "billing", .pause_ms = 90'000'000}));
+  EXPECT_EQ(found(24h), "");
+  EXPECT_EQ(found(1h), "stalled-group billing");
+}
+
+TEST_F(Rules, SilencesThatCannotWorkAreRefused) {
+  EXPECT_FALSE(silence({"no-leader", "1"}));
+  EXPECT_FALSE(silence({"nonsense", "1"}));
+  EXPECT_FALSE(silence({"stalled-group"}));
+  EXPECT_FALSE(silence({"member-down", "web3"}));
+  EXPECT_FALSE(silence({.kind = "no-backup", .pause_ms = 1}));
+  EXPECT_FALSE(silence({.kind = "no-backup", .removes = true}));
+  log_in("app read put");
+  EXPECT_FALSE(silence({"no-backup"}));
+}
+
+TEST_F(Rules, ATokenLearnsOnlyHowManyProblemsAreHidden) {
+  commit("orders", 1);
+  ASSERT_TRUE(silence({"lost-messages", "billing"}));
+  EXPECT_EQ(found(1h), "stalled-group billing");
+  const Report whole = report();
+  log_in("app read=legacy");
+  EXPECT_THAT(report().json(0), HasSubstr(R"("hidden":1)"));
+  EXPECT_THAT(report().json(0) + whole.metrics_text(query.grant), Not(HasSubstr("billing")));
+  query.topic = "orders";
+  EXPECT_THAT(report().json(0), HasSubstr(R"("hidden":0)"));
+}
+
+}  // namespace
+}  // namespace bellwether::problems::rules_test
