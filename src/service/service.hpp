@@ -94,8 +94,6 @@ class Service {
   virtual void on_kafka_call(std::string_view /*call*/, std::string_view /*error*/) {}
   // Counts a connection in Kafka's protocol, once when it begins and once when it ends.
   virtual void on_kafka_connection(bool /*has_begun*/) {}
-  // Counts messages that were deleted before a Kafka consumer asked for them.
-  virtual void on_kafka_loss(std::uint64_t /*messages*/) {}
   // Writes a line for the operator into the node's log.
   virtual void warn(const std::string& /*text*/) {}
   // Writes a line of service/audit.hpp into the node's log.

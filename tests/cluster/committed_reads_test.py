@@ -174,12 +174,15 @@ class CommittedReads(WithPrograms, WithClients, BackupTest):
     def test_a_consumers_loss_is_logged_and_counted_once(self) -> None:
         node = self.start()
         call(node, "POST", "topics/orders/messages?lines", "a\nb\nc\nd")
+        move = ("group", "billing", "--topic", "orders", "--create", "--yes", "--to")
+        self.cluster.ctl(*move, "1").check_returncode()
         call(node, "DELETE", "topics/orders/records")
         out_of_range = 1
         for offset in (1, 1, 9, -5):
             self.assertEqual(out_of_range, self.client.fetch(offset)["error"])
-        self.assertIn(b"\nbellwether_kafka_lost_messages_total 3\n", curl(node, "/metrics").body)
-        until(lambda: "has lost 3 messages, deleted before it asked for offset 1" in node.said(), "the loss is logged")
+        self.cluster.ctl(*move, "earliest").check_returncode()
+        until(lambda: "the group billing has lost 3 messages" in node.said(), "the loss is logged")
+        self.assertIn(b"\nbellwether_lost_messages_total 3\n", curl(node, "/metrics").body)
 
     def write_with_key(self, letter: str) -> None:
         name = self.one.name

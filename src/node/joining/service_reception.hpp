@@ -54,7 +54,6 @@ class ServiceReception : public service::Service {
     metrics_.on_kafka_call(call, error);
   }
   void on_kafka_connection(bool has_begun) override { metrics_.on_kafka_connection(has_begun); }
-  void on_kafka_loss(std::uint64_t messages) override { metrics_.on_kafka_loss(messages); }
   void warn(const std::string& text) override { log::warn(text); }
   void audit(const std::string& line) override { log::info(line); }
   void learn_revoked(OnAnswered done) override;

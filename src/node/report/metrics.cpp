@@ -165,9 +165,6 @@ void Metrics::add_requests(metrics::Exposition& exposition) const {
   exposition.counter("bellwether_kafka_connections_total",
                      "Connections that began to speak Kafka's protocol.",
                      as_double(kafka_connections_begun_));
-  exposition.counter("bellwether_kafka_lost_messages_total",
-                     "Messages that were deleted before a Kafka consumer asked for them.",
-                     as_double(kafka_lost_messages_));
 }
 
 }  // namespace bellwether::node

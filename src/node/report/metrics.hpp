@@ -43,7 +43,6 @@ class Metrics {
   void on_grpc_call(std::string_view method, std::string_view code);
   void on_kafka_call(std::string_view call, std::string_view error);
   void on_kafka_connection(bool has_begun);
-  void on_kafka_loss(std::uint64_t messages) { kafka_lost_messages_ += messages; }
   void on_role_change(replication::Role role);
   void on_decided(const Entry& entry);
   void on_acknowledged(Duration took);                // an append request, to its client
@@ -70,7 +69,6 @@ class Metrics {
   CallCounts kafka_calls_;
   std::uint64_t kafka_connections_begun_ = 0;
   std::uint64_t kafka_connections_ended_ = 0;
-  std::uint64_t kafka_lost_messages_ = 0;
   std::uint64_t elections_started_ = 0;
   std::uint64_t elections_won_ = 0;
   std::uint64_t leader_changes_ = 0;

@@ -12,7 +12,6 @@
 #include <functional>
 #include <memory>
 #include <optional>
-#include <string>
 #include <unordered_map>
 #include <utility>
 #include <vector>
@@ -32,7 +31,6 @@ struct Consumer : KnownPartitions {
   FetchFairness fairness;
   FetchPacing pacing;
   ReadAhead ahead;
-  FetchLoss reported_loss;
 };
 
 namespace {
@@ -293,26 +291,7 @@ class Fetch final : public DelayedFetch, public std::enable_shared_from_this<Fet
     }
   }
 
-  // Most consumers reset their offset silently, and their next commit removes the last trace of the loss. A consumer
-  // that does not reset repeats its request, which must not count again.
-  void report_loss() {
-    const FetchLoss& loss = plan_.loss;
-    const FetchLoss before = std::exchange(consumer_.reported_loss, loss);
-    const bool is_retry = before.partition == loss.partition && before.offset == loss.offset;
-    const std::uint64_t counted = is_retry ? before.messages : 0;
-    const state::Partition* partition = topics_.logs().find(loss.partition);
-    if (loss.messages <= counted || partition == nullptr) return;
-    context_->service().on_kafka_loss(loss.messages - counted);
-    context_->warn("has lost " + std::to_string(loss.messages) +
-                   (loss.messages == 1 ? " message" : " messages") + ", deleted before it asked for offset " +
-                   std::to_string(loss.offset) + " in partition " + std::to_string(partition->number) +
-                   " of " + topics_.logs().find(partition->topic_id)->name +
-                   (loss.partitions > 1 ? " and for other partitions" : "") +
-                   "; lengthen the retention, or add consumers");
-  }
-
   void respond(service::ReadResult read, std::span<const std::size_t> gaps) {
-    if (plan_.loss.messages > 0) report_loss();
     const Version version = context_->version();
     for (std::size_t at = 0; at < plan_.partitions.size(); ++at) {
       FetchPartition& partition = *plan_.partitions[at].entry;

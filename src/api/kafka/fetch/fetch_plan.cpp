@@ -100,9 +100,7 @@ class FetchPlanner {
     if (offset < bounds->first || offset > bounds->end_offset) {
       // The leader may still have what this node's retention has dropped, so only the leader lets a consumer skip.
       const bool asks_leader = role_ == FetchRole::follower && terms_.confirmation == Confirmation::confirmed;
-      if (asks_leader) return redirect(partition, topics_.leadership().leader);
-      if (offset < bounds->first) add_loss(id, offset, bounds->first);
-      return Code::offset_out_of_range;
+      return asks_leader ? redirect(partition, topics_.leadership().leader) : Code::offset_out_of_range;
     }
     if (redirects) {
       plan_.redirected.push_back(id);
@@ -122,14 +120,6 @@ class FetchPlanner {
     const service::ReadPosition from{id, resumed_at(id, offset), bytes_max, isolation};
     plan_.partitions.push_back({from, from.offset < bounds->end(isolation), &partition});
     return Code::none;
-  }
-
-  void add_loss(PartitionId id, Offset requested, Offset first) {
-    FetchLoss& loss = plan_.loss;
-    loss.messages += first - requested;
-    if (++loss.partitions > 1 && loss.partition < id) return;
-    loss.partition = id;
-    loss.offset = requested;
   }
 
   Offset resumed_at(PartitionId id, Offset requested) const {

@@ -36,19 +36,9 @@ struct FetchTerms {
   std::unordered_map<PartitionId, Offset> markers_upto = {};
 };
 
-// A request has asked for messages that are deleted.
-struct FetchLoss {
-  std::uint64_t messages = 0;
-  std::size_t partitions = 0;
-  // These two fields describe the affected partition with the lowest id, because clients vary their order.
-  PartitionId partition{};
-  Offset offset = 0;
-};
-
 struct FetchPlan {
   std::vector<PlannedPartition> partitions;
   std::vector<PartitionId> redirected;
-  FetchLoss loss;
   bool has_quiet = false;
   // A redirect counts as an error here, because it is not delayed either.
   bool has_error = false;
