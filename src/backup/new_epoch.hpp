@@ -17,9 +17,8 @@ struct NewEpoch {
 
 inline constexpr const char* doubtful_clock_warning =
     "this machine's clock contradicts the times in the data, so it or an earlier clock is wrong. Offsets, "
-    "revisions and "
-    "ids continue above all known ones, but another restore or recovery may hand out lower ones: restart all "
-    "clients then";
+    "revisions and ids continue above all known ones, but another restore or recovery may hand out lower "
+    "ones: restart all clients then";
 
 // The epoch is later than `reached_ms`, which the former counters have reached. It is also later than `written_ms`, at
 // which a former cluster still wrote, unless that time is absurd.

@@ -18,8 +18,7 @@ using FoldersByPath = std::map<std::string, ObjectsByMark>;
 constexpr std::uint64_t rolled_back_after_ms = 600'000;
 constexpr const char* remedy_for_lost_object =
     "\nIf the cluster still runs, bellwetherctl backup --verify-bucket makes it upload a new full copy. If "
-    "the bucket keeps "
-    "versions, bring the object's earlier version back";
+    "the bucket keeps versions, bring the object's earlier version back";
 
 tl::unexpected<Error> not_retrieved(std::string why) {
   return failure(std::errc::invalid_argument, std::move(why));

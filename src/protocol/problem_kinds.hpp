@@ -84,9 +84,8 @@ constexpr const char* whole_cluster = "cluster";
 // A member finds a second cluster among its own addresses, and bellwetherctl among those that it was given.
 constexpr const char* split_cluster_advice =
     "Clusters never merge, so clients see different data at each. Choose the one that stays, and export what "
-    "you need "
-    "from the others. Then start their nodes with a new --data-dir and the --clusterip of a member that "
-    "stays, and without --makeMasterOnError.";
+    "you need from the others. Then start their nodes with a new --data-dir and the --clusterip of a member "
+    "that stays, and without --makeMasterOnError.";
 
 constexpr const KindTraits& traits_of(Kind kind) { return kinds.at(static_cast<std::size_t>(kind)); }
 constexpr bool is_of_application(Kind kind) { return kind >= Kind::old_transaction; }

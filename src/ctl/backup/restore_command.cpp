@@ -159,11 +159,11 @@ int run_restore(const Options& options) {
   }();
   if (!restored) {
     const bool is_full = restored.error().code == std::errc::no_space_on_device;
-    return not_done(restored.error().what +
-                    (is_full ? "; use a larger disk, or leave out the oldest messages with --retain-bytes "
-                               "SIZE. A backup also "
-                               "has messages that the nodes' --retain-bytes or --retain-age had deleted"
-                             : ""));
+    return not_done(
+        restored.error().what +
+        (is_full ? "; use a larger disk, or leave out the oldest messages with --retain-bytes SIZE. A backup "
+                   "also has messages that the nodes' --retain-bytes or --retain-age had deleted"
+                 : ""));
   }
   // A node that runs as a user of its own could not open what root has written.
   const bool is_given = ::geteuid() != 0 || ((!is_new || give_to_owner_of_parent(options.directory)) &&
