@@ -7,6 +7,7 @@
 #include "base/printable.hpp"
 #include "base/size_text.hpp"
 #include "metrics/exposition.hpp"
+#include "metrics/name_label.hpp"
 #include "protocol/json_writer.hpp"
 #include "settings/shell_word.hpp"
 
@@ -77,13 +78,6 @@ std::string terms_of(const Silence& silence, std::uint64_t now_ms) {
   return silence.reason.empty() ? terms : terms + " (" + silence.reason + ")";
 }
 
-// The label is that of the same group in the metrics of lag, with which the alerts join it.
-std::string label_of_subject(const std::string& subject) {
-  std::string doubled;
-  for (const char letter : subject) doubled.append(letter == '\\' ? 2 : 1, letter);
-  return printable(doubled);
-}
-
 }  // namespace
 
 bool Report::is_selected(Kind kind, const std::string& topic, const std::string& group) const {
@@ -150,8 +144,9 @@ std::string Report::json(std::uint64_t now_ms) const {
 std::string Report::metrics_text(const service::GrantPtr& grant) const {
   using Labels = metrics::Exposition::Labels;
   const auto labels_of = [&grant](Kind kind, const std::string& subject, const std::string& topic) {
-    return Labels{{"kind", traits_of(kind).name},
-                  {"subject", may_know_subject(grant, kind, topic) ? label_of_subject(subject) : "(hidden)"}};
+    return Labels{
+        {"kind", traits_of(kind).name},
+        {"subject", may_know_subject(grant, kind, topic) ? metrics::label_of_name(subject) : "(hidden)"}};
   };
   const auto ones = [](const std::set<Labels>& series) {
     std::vector<metrics::Exposition::Sample> samples;

@@ -5,21 +5,14 @@
 #include <tuple>
 #include <utility>
 
-#include "base/printable.hpp"
 #include "metrics/exposition.hpp"
+#include "metrics/name_label.hpp"
 
 namespace bellwether::node {
 namespace {
 
 // This label replaces the names that a token may not see. It is not a valid topic name.
 constexpr std::string_view hidden_name = "(hidden)";
-
-// Backslashes are doubled first, so that two consumer groups never get the same label.
-std::string label_of_group(std::string_view name) {
-  std::string doubled;
-  for (const char letter : name) doubled.append(letter == '\\' ? 2 : 1, letter);
-  return printable(doubled);
-}
 
 template <typename Item, typename IsBefore>
 void keep_first_series(std::vector<Item>& items, IsBefore is_before) {
@@ -123,14 +116,14 @@ std::string TopicCensus::text() const {
   Samples behind;
   Samples members;
   for (const Lag& lag : greatest_lags(&state::TopicsView::Lags::of)) {
-    const metrics::Exposition::Labels labels = {{"reader", label_of_group(lag.group)},
+    const metrics::Exposition::Labels labels = {{"reader", metrics::label_of_name(lag.group)},
                                                 {"log", std::string(lag.topic)}};
     behind.push_back({labels, static_cast<double>(lag.messages)});
     members.push_back({labels, static_cast<double>(lag.members)});
   }
   Samples lost;
   for (const Lag& lag : greatest_lags(&state::TopicsView::Lags::lost_by))
-    lost.push_back({{{"reader", label_of_group(lag.group)}, {"log", std::string(lag.topic)}},
+    lost.push_back({{{"reader", metrics::label_of_name(lag.group)}, {"log", std::string(lag.topic)}},
                     static_cast<double>(lag.messages)});
 
   metrics::Exposition exposition;

@@ -1,4 +1,4 @@
-// What a connection proves about its next transactional request when the leader changes (TX6).
+// These tests cover what a connection proves about its next transactional request when the leader changes (TX6).
 #include "api/kafka/connection_note.hpp"
 
 #include <gtest/gtest.h>
