@@ -109,7 +109,7 @@ class ChainStream final : public backup::Reader::Stream {
     for (const ListedObject& object : wanted) {
       const auto body = objects.next();
       auto added = body.and_then([&](const ObjectBody& got) { return add(object.name, got, parts); });
-      if (!added && unverified_end_ && (added.error().code == damaged || added.error().code == missing)) {
+      if (!added && unverified_end_ && is_loss(added.error())) {
         lost_ = object.name.id;
         if (body) added.error().what.insert(0, "the object " + folder_.key_of(object.name) + " is damaged: ");
       }

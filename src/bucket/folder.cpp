@@ -31,6 +31,8 @@ Result<ObjectBody> Folder::get(ObjectStore& store, const ObjectName& name) const
   auto object = store.get(key_of(name));
   if (!object && object.error().code == missing)
     return failure(missing, "the object " + key_of(name) + " is missing");
+  if (!object && object.error().code == in_archive)
+    return failure(in_archive, "the object " + key_of(name) + " is archived: " + object.error().what);
   if (!object) return tl::unexpected(object.error());
   const auto plain = cipher_.decrypt(label_of(name), *std::move(object));
   Result<ObjectBody> body = plain ? decode_body(name.id, *plain) : failure(damaged, "it cannot be decrypted");

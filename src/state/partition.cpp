@@ -53,7 +53,7 @@ std::uint64_t Partition::estimate_bytes_from(Offset offset) const {
   std::uint64_t copied = 0;
   for (const Generation* copy : {&new_copy, &old_copy}) {
     const Offset from = std::clamp(offset, copy->first, copy->next);
-    copied += share_of(copy->bytes, copy->next - from, copy->next - copy->first);
+    copied += share_of(copy->bytes, gaps.count(from, copy->next), gaps.count(copy->first, copy->next));
     offset = std::max(offset, copy->end);
   }
   return copied + share_of(bytes - passed_bytes, gaps.count(offset, next), gaps.count(copied_end(), next));

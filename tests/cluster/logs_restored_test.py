@@ -70,6 +70,15 @@ class LogsRestored(BackupTest):
         # A client that had read more than is left misses nothing new.
         self.assertEqual(rest[1:], orders(node, "?part=0&from=500"))
         self.check_counts(node, 1)
+        self.check_distances(node)
+
+    def check_distances(self, node: Node) -> None:
+        topic = call(node, "GET", "topics/orders")[0]
+        self.assertEqual((5, [4, 1]), (topic["appended"], [partition["messages"] for partition in topic["offsets"]]))
+        for group, shift, offset in (("resting", -2, 1), ("billing", 2, end_of_gap(node) + 1)):
+            body = f'{{"partition": 0, "shift": {shift}, "dry_run": true, "back": true}}'
+            moved = call(node, "PUT", f"groups/{group}/orders", body)[0]["offsets"][0]
+            self.assertEqual((offset, 2), (moved["offset"], moved["messages"]))
 
     def test_a_backup_has_all_logs_and_readers(self) -> None:
         self.cluster.start(1)

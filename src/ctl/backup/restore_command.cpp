@@ -67,6 +67,8 @@ std::string how_to_start(const Options& options, const backup::Contents& content
             (files.key.empty() ? "none" : settings::shell_word(files.key));
     if (!files.credentials.empty())
       text += " --bucket-credentials " + settings::shell_word(files.credentials);
+    if (!files.profile.empty()) text += " --bucket-profile " + settings::shell_word(files.profile);
+    if (!files.region.empty()) text += " --bucket-region " + settings::shell_word(files.region);
   }
   text += "; then let the others join it, each with an empty directory\n";
   return bucket_url.empty() ? text : text + "in a rehearsal, leave out the bucket's flags\n";

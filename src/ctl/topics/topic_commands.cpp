@@ -134,12 +134,17 @@ std::uint64_t messages_lost_by(const Options& options, const std::string& path, 
   for (const Json& partition : stored.at("offsets")) {
     const auto first = partition.at("first").get<Offset>();
     const auto next = partition.at("next").get<Offset>();
-    Offset kept = first;
-    if (const auto age_ms = limit(changed, "retain_ms"); age_ms < limit(stored, "retain_ms") && first < next)
-      kept = std::max(kept, first_younger(options, path, partition, age_ms));
+    const std::uint64_t held = partition.value("messages", next - first);
+    std::uint64_t kept = held;
+    if (const auto age_ms = limit(changed, "retain_ms");
+        age_ms < limit(stored, "retain_ms") && first < next) {
+      const Offset cut = std::clamp(first_younger(options, path, partition, age_ms), first, next);
+      // The count is taken on the side of the cut where no restore has skipped offsets.
+      kept = next - cut <= held ? next - cut : held - std::min(held, cut - first);
+    }
     if (const auto bytes = limit(changed, "retention_bytes"); bytes < limit(stored, "retention_bytes"))
-      kept = std::max(kept, next - std::min(next, bytes / message_bytes));
-    lost += kept - first;
+      kept = std::min(kept, bytes / message_bytes);
+    lost += held - kept;
   }
   return std::min(lost, messages);
 }

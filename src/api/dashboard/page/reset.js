@@ -18,9 +18,9 @@ function moveOf(to, value) {
   throw new Error(`Write a value such as ${examples[to]}.`);
 }
 
-function effectOf({ previous, offset }) {
+function effectOf({ previous, offset, messages = Math.abs(offset - previous) }) {
   if (previous === null) return "first commit";
-  return offset === previous ? "none" : `${offset > previous ? "skips" : "repeats"} ${count(Math.abs(offset - previous))}`;
+  return messages === 0 ? "none" : `${offset > previous ? "skips" : "repeats"} ${count(messages)}`;
 }
 
 const previewColumns = [

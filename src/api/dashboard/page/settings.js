@@ -50,7 +50,9 @@ const inWords = ({ format, unset = "default" }, value) => (value === null ? unse
 
 async function lossByRetention(topic, ms) {
   const kept = await offsetsAt(topic.name, { since: `${ms}ms` });
-  const lost = topic.offsets.reduce((total, { first }, i) => total + Math.max(kept[i] - first, 0), 0);
+  // The count is taken on the side of the cut where no restore has skipped offsets.
+  const before = (cut, { first, next, messages = next - first }) => (next - cut <= messages ? messages - (next - cut) : cut - first);
+  const lost = topic.offsets.reduce((total, partition, i) => total + Math.max(before(kept[i], partition), 0), 0);
   return ` That is now about ${count(Math.min(lost, topic.messages))} of ${plural(topic.messages, "message")}.`;
 }
 

@@ -43,7 +43,7 @@ export function topicsView() {
   ], "There is no topic that this token may see.");
   async function refresh() {
     const topics = await listTopics();
-    rates.add(topics.map(({ id, next }) => [id, next]));
+    rates.add(topics.map(({ id, next, appended }) => [id, appended ?? next]));
     for (const topic of topics) topic.rate = rates.of(topic.id);
     patch(summary, facts({ Topics: count(topics.length), Partitions: count(sum(topics, "partitions")), Messages: count(sum(topics, "messages")),
       "Per second": perSecond(topics.some(({ rate }) => rate !== null) ? sum(topics, "rate") : null), "On disk": size(sum(topics, "disk_bytes")) }));
@@ -52,10 +52,12 @@ export function topicsView() {
   return { refresh, content: [heading(["Topics"], mayAny("append", "manage") && button("Create topic", create, { class: "primary" })), summary, list.element] };
 }
 
+const retainedIn = ({ first, next, messages }) => messages ?? next - first;
+
 function partitionsTab({ name }) {
   const plot = historyCard("Messages per second", name), holder = card();
   function refresh({ offsets, heldBack }, rates) {
-    const largest = Math.max(...offsets.map(({ first, next }) => next - first));
+    const largest = Math.max(...offsets.map(retainedIn));
     plot.add(rates.of("all"));
     patch(holder, table("Partitions", [
       { title: "Partition", cell: ({ partition }) => (may("read", name) ? link("topics", name, { partition }, `${partition}`) : partition) },
@@ -63,7 +65,7 @@ function partitionsTab({ name }) {
       { title: "End offset", kind: "number",
         cell: ({ partition, next }) => [heldBack.has(partition) && [badge(`held at ${count(heldBack.get(partition))}`, "warn"), " "], count(next)] },
       numberColumn("Per second", ({ partition }) => rates.of(partition), perSecond),
-      numberColumn("Retained offsets", ({ first, next }) => next - first, (retained) => share(retained, largest), "minor"),
+      numberColumn("Retained offsets", retainedIn, (retained) => share(retained, largest), "minor"),
     ], offsets));
   }
   return { refresh, content: [plot.element, holder] };
@@ -83,7 +85,7 @@ export function topicView(route) {
     const [topic, heldBack, problems] = await Promise.all([getLatest(path`/v1/topics/${name}`, { defaults: chosen.id === "settings" || null }),
       heldBackIn(name), getProblems({ topic: name })]);
     topic.heldBack = heldBack;
-    rates.add([["all", topic.next], ...topic.offsets.map(({ partition, next }) => [partition, next])]);
+    rates.add([["all", topic.appended ?? topic.next], ...topic.offsets.map(({ partition, next }) => [partition, next])]);
     patch(actions, may("append", name) && button("Send a message", () => openSend(topic), { class: "primary" }));
     patch(summary, facts({ Messages: `${topic.messages_is_upper_bound ? "up to " : ""}${count(topic.messages)}`,
       "Per second": perSecond(rates.of("all")), Size: size(topic.live_bytes),

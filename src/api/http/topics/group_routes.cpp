@@ -101,6 +101,7 @@ struct Moving {
   // This is the group before the move. It is not looked up for a commit that can only go forward.
   std::shared_ptr<const state::ConsumerGroup> before = {};
   std::vector<Offset> ends = {};
+  std::vector<state::OffsetGaps> gaps = {};
 
   const state::CommittedOffset* previous(PartitionId id) const { return before ? before->find(id) : nullptr; }
   bool is_commit() const { return !move.is_reset && move.to == OffsetReset::To::offsets; }
@@ -174,6 +175,12 @@ Refusal would_go_back(const FailedOperation& failure, const Moving& moving) {
                 "to read messages again, add \"back\":true");
 }
 
+// A client can compute the distance itself, unless a restore has skipped offsets in between.
+void write_distance(JsonWriter& out, Offset from, Offset to, const state::OffsetGaps& gaps) {
+  if (from > to) std::swap(from, to);
+  if (gaps.count(from, to) != to - from) out.number("messages", gaps.count(from, to));
+}
+
 std::string json_of_move(const Moving& moving, const FieldNames& words) {
   JsonWriter out;
   out.open_object().text(words.group, moving.group).word(words.topic, moving.topic);
@@ -185,6 +192,7 @@ std::string json_of_move(const Moving& moving, const FieldNames& words) {
     if (moving.move.is_reset) {
       const state::CommittedOffset* old = moving.previous(moving.offsets[at].partition);
       out.raw("previous", old != nullptr ? std::to_string(old->next) : "null").number("end", moving.ends[at]);
+      if (old != nullptr) write_distance(out, old->next, moving.offsets[at].offset, moving.gaps[at]);
     }
     out.close_object();
   }
@@ -259,9 +267,13 @@ std::optional<Refusal> refuse_move(const OffsetReset& reset, const state::Topic&
   return std::nullopt;
 }
 
-Offset shifted(Offset offset, std::int64_t shift, const service::PartitionBounds& bounds) {
+Offset shifted(Offset offset, std::int64_t shift, const service::PartitionBounds& bounds,
+               const state::OffsetGaps& gaps) {
   const auto distance = static_cast<Offset>(shift);
-  const Offset moved = shift < 0 ? offset - std::min(offset, 0 - distance) : offset + distance;
+  // The offsets that a restore has skipped do not count.
+  const std::uint64_t lag = gaps.count(offset, bounds.end_offset);
+  const Offset moved = shift < 0 ? gaps.go_back(offset, 0 - distance)
+                                 : gaps.go_back(bounds.end_offset, lag - std::min(lag, distance));
   return std::min(std::max(moved, bounds.first), bounds.end_offset);
 }
 
@@ -280,8 +292,9 @@ void find_offsets(const TopicCall::Ptr& call, Moving moving) {
                                      " has no offset to shift in partition " + moving.partition_name(at),
                                  "name another partition, or set an offset"));
     }
+    const state::OffsetGaps& gaps = call->topics().find(id)->gaps;
     const Offset next = reset.to == OffsetReset::To::offsets ? reset.offsets[at]
-                        : reset.to == OffsetReset::To::shift ? shifted(old->next, reset.shift, bounds)
+                        : reset.to == OffsetReset::To::shift ? shifted(old->next, reset.shift, bounds, gaps)
                         : reset.to == OffsetReset::To::start ? bounds.first
                                                              : bounds.last_stable_offset();
     // No consumer has read this far, and the group would skip the messages that are still to come.
@@ -294,6 +307,7 @@ void find_offsets(const TopicCall::Ptr& call, Moving moving) {
     }
     moving.offsets.push_back({id, next});
     moving.ends.push_back(bounds.end_offset);
+    moving.gaps.push_back(gaps);
   }
   reset.to == OffsetReset::To::time ? find_offsets_by_time(call, std::move(moving))
                                     : commit_offsets(call, moving);

@@ -24,6 +24,9 @@ struct TopicFacts {
   TopicPolicy policy;
   service::TopicUsage usage;
   std::vector<service::PartitionBounds> spans = {};
+  // These two leave out the offsets that restores have skipped. The second also counts deleted messages.
+  std::vector<std::uint64_t> messages_by_partition = {};
+  std::uint64_t appended = 0;
   std::uint64_t messages = 0;
   // The count is that of offsets, some of which may be compacted, aborted or markers.
   bool is_upper_bound = false;
@@ -80,6 +83,8 @@ void gather_facts(const TopicCall::Ptr& call, const std::vector<const state::Top
       const auto bounds = topic_service.span(id, service::own_work).value_or(service::PartitionBounds{});
       const state::Partition& stored = *call->topics().find(id);
       facts.spans.push_back({std::max(bounds.first, stored.first), bounds.end_offset});
+      facts.messages_by_partition.push_back(stored.gaps.count(facts.spans.back().first, bounds.end_offset));
+      facts.appended += stored.gaps.count(0, bounds.end_offset);
       if (bounds.first >= bounds.end_offset) continue;
       facts.messages += stored.gaps.count(bounds.first, bounds.end_offset);
       facts.is_upper_bound = facts.is_upper_bound || stored.uncommitted_tail > 0 ||
@@ -107,6 +112,7 @@ void write_facts(JsonWriter& out, const TopicFacts& topic, const FieldNames& wor
   for (const PolicyDuration& duration : policy_durations)
     out.number(std::string(duration.field) + "_ms", policy.*duration.value_ms);
   out.number("live_bytes", topic.usage.live_bytes).number("disk_bytes", topic.usage.disk_bytes);
+  if (topic.appended != next) out.number("appended", topic.appended);
   if (topic.is_upper_bound) out.flag("messages_is_upper_bound", true);
 }
 
@@ -138,8 +144,12 @@ std::string json_of_topic(const TopicFacts& topic, std::string_view configs, con
   }
   out.close_object().open_list("offsets");
   for (std::size_t partition = 0; partition < topic.spans.size(); ++partition) {
-    out.open_object().number(words.partition, partition).number("first", topic.spans[partition].first);
-    out.number("next", topic.spans[partition].end_offset).close_object();
+    const service::PartitionBounds& span = topic.spans[partition];
+    const std::uint64_t messages = topic.messages_by_partition[partition];
+    out.open_object().number(words.partition, partition).number("first", span.first);
+    out.number("next", span.end_offset);
+    if (span.first + messages < span.end_offset) out.number("messages", messages);
+    out.close_object();
   }
   return out.close_list().close_object().take_line();
 }
