@@ -84,7 +84,8 @@ void CommitQueue::finish(TopicErrors checked, Code code) {
   if (requests_.empty()) return;
   asio::post(requests_.front().context->executor(), [self = shared_from_this(), step = StepName::current()] {
     step.begin();
-    // The client of a closed connection may have committed later offsets on a new one.
+    // The client of a broken connection may have committed later offsets on a new one. After an orderly close the
+    // queue goes on, because a consumer may exit without waiting for its last commits.
     if (!self->requests_.front().context->is_gone()) self->start_next();
   });
 }
