@@ -46,7 +46,8 @@ public class Member implements ConsumerRebalanceListener {
     try (var producer = new KafkaProducer<>(settings(arguments), new StringSerializer(), new StringSerializer());
         var consumer = new KafkaConsumer<>(settings(arguments), new StringDeserializer(), new StringDeserializer())) {
       if (copies) producer.initTransactions();
-      if (arguments[3].equals("classic")) consumer.subscribe(Pattern.compile("orders.*"), new Member());
+      if (arguments[2].equals("visitor")) consumer.subscribe(java.util.List.of("orders"), new Member());
+      else if (arguments[3].equals("classic")) consumer.subscribe(Pattern.compile("orders.*"), new Member());
       else consumer.subscribe(new SubscriptionPattern("orders.*"), new Member());
       while (input.isAlive()) {
         var orders = consumer.poll(Duration.ofMillis(100));
