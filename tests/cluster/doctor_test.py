@@ -183,7 +183,8 @@ class Doctor(ClusterTest):
         with Connection(node.port) as kafka:
             self.assertEqual(0, Transactor(kafka, "it's stuck").produce("orders", [b"never"]))
         self.ctl("append --topic orders good")
-        self.assertEqual("first\n", self.ctl("tail --topic orders --group billing"))
+        self.assertRegex(self.ctl("tail --topic orders --group billing"),
+                         r"\Afirst\nbellwetherctl: the transaction it's stuck, .* from offset 1\n\Z")
         self.assertEqual([], self.problems())
         self.assertIn("the transaction it's stuck", self.ctl("group billing"))
         self.assertIn("may skip good messages", self.ctl("group billing --topic orders --shift +1 --dry-run"))

@@ -87,7 +87,7 @@ class KafkaCalls(SharedClusterTest, WithClients):
             calls = self.client.ask(API_VERSIONS, version)["calls"]
             told = {call["key"]: (call["first"], call["last"]) for call in calls}
             # librdkafka compresses nothing unless Produce begins with 0. Sarama needs Metadata 10 and OffsetCommit 1.
-            wanted = {0: (0, 12), 1: (0, 13), 2: (0, 9), 3: (0, 12), 8: (1, 9), 18: (0, 4), 22: (0, 5)}
+            wanted = {0: (0, 12), 1: (0, 13), 2: (0, 9), 3: (0, 12), 8: (1, 10), 18: (0, 4), 22: (0, 5)}
             self.assertEqual(wanted, {key: told[key] for key in wanted})
         self.client.send_frame(small_kafka.request(API_VERSIONS, 5, 77) + b"fields of the future")
         self.client.awaited.append((API_VERSIONS, 0, 77))
@@ -108,7 +108,7 @@ class KafkaCalls(SharedClusterTest, WithClients):
         self.assertEqual((0b1_0101_0010_0000, 0b1101_1111_1000, -1 << 31),
                          (asked["rights"], asked["topics"][0]["rights"], self.log["rights"]))
         by_id = self.client.ask(METADATA, 12, topics=[{"id": self.log["id"], "name": None}, {"id": b"?" * 16}])
-        self.assertEqual({(0, self.client.log), (UNKNOWN_ID, None)},
+        self.assertEqual({(0, self.client.log), (UNKNOWN_ID, "")},
                          {(log["error"], log["name"]) for log in by_id["topics"]})
 
     def test_metadata_makes_a_log_if_it_may_and_answers_when_it_is_there(self) -> None:

@@ -122,7 +122,13 @@ class Unit(unittest.TestCase):
         configuration = ROOT / "packaging" / "node.conf"
         everything = re.sub(r"^#(?=[a-zA-Z-]+ = )", "", configuration.read_text(), flags=re.MULTILINE)
         with tempfile.NamedTemporaryFile("w", suffix=".conf") as file:
-            everything = everything.replace("/etc/bellwether/cluster.secret", str(Access(self.addCleanup).secret))
+            secret = Access(self.addCleanup).secret
+            credentials = secret.with_name("aws-credentials")
+            credentials.touch(0o600)
+            credentials.write_text("[default]\naws_access_key_id = demo\naws_secret_access_key = demo\n")
+            for name, path in (("cluster.secret", secret), ("backup.key", Access(self.addCleanup).secret),
+                               ("aws-credentials", credentials)):
+                everything = everything.replace(f"/etc/bellwether/{name}", str(path))
             file.write(everything.replace("/var/log/bellwether/node.log", "/nowhere/node.log"))
             file.flush()
             done = run(programs() / "bellwether-node", "--config", file.name)
