@@ -123,6 +123,17 @@ void a_member_gains_although_each_chunk_takes_long(const Life& life) {
   stage.expect(stage.lacks(away, leader) < 40 * scaled_mib, "the member has gained on the producer");
 }
 
+// The only voter committed at the rate of its disk. A tenth of that was more than its link carried, so no new member
+// ever caught up, and the cluster stayed without fault tolerance.
+void a_newcomer_gains_on_the_only_voter(const Life& life) {
+  LoadStage stage(life, 1, scaled_mbit(20));
+  stage.flood.batch_bytes = scaled_mib / 8;
+  stage.run_without_election(4);
+  stage.clients.join(0);
+  stage.wait_until([&] { return stage.cluster.history().members().voters().size() == 2; }, 400,
+                   "the newcomer votes");
+}
+
 // Messages filled one disk completely, and after the next failure not even the topic could be deleted.
 void messages_spare_one_voters_kept_space(const Life& life) {
   LoadStage stage(life, 3, scaled_mbit(100));
@@ -187,6 +198,8 @@ std::vector<Scenario> bad_day_scenarios() {
        a_slow_member_gains_on_entries_of_mixed_sizes},
       {"catch-up-in-slow-chunks", "T37", "a member gains although each chunk takes long",
        a_member_gains_although_each_chunk_takes_long},
+      {"catch-up-with-only-voter", "T37", "a newcomer gains on the only voter",
+       a_newcomer_gains_on_the_only_voter},
       {"one-full-disk", "T30", "messages spare one voter's kept space", messages_spare_one_voters_kept_space},
       {"replaced-voter", "T38", "a newcomer takes the vote of a dead voter",
        a_newcomer_takes_the_vote_of_a_dead_voter},
