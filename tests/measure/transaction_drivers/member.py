@@ -17,6 +17,9 @@ def main(addresses: str, group: str, name: str, protocol: str, authority: str = 
         common |= {"security.protocol": "SASL_SSL", "ssl.ca.location": authority, "sasl.mechanism": "PLAIN",
                    "sasl.username": "any", "sasl.password": token}
     copies = group == "copiers"
+    # The manual asks transactional producers for this setting (docs/kafka.md).
+    if copies:
+        common["metadata.recovery.strategy"] = "none"
     if group != "readers":
         producer = Producer({**common, "enable.idempotence": True, "transactional.id": name if copies else None})
     if copies:
