@@ -106,6 +106,13 @@ def purge(store: FullStore) -> None:
     assert done.returncode == 0, done
 
 
+@case("verify-bucket")
+def verification_without_a_bucket(store: FullStore) -> None:
+    """With a bucket the step only takes a ticket, because another thread reads the objects."""
+    done = store.cluster.ctl("backup", "--verify-bucket", at=store.follower)
+    assert b"the leader has no --bucket" in done.stderr, done
+
+
 @case("move-leader", "Maintenance/MoveLeader")
 def new_leaders(store: FullStore) -> None:
     first, second = store.leader, store.follower

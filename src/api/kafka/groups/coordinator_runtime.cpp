@@ -102,7 +102,14 @@ CoordinatorRuntime::Decode CoordinatorRuntime::members_of(const state::ConsumerG
 }
 
 state::TopicsView::AssignedTopics CoordinatorRuntime::assigned_topics() const {
-  return [table = topics()](const state::ConsumerGroup& group) {
+  // Building the table takes milliseconds, and only the consumer protocol needs it.
+  bool needs_table = false;
+  service_.store()->snapshot().readers().visit([&needs_table](const state::ConsumerGroup& group) {
+    needs_table = needs_table || (group.members() > 0 && uses_consumer_protocol(&group));
+  });
+  const TopicTablePtr table =
+      needs_table ? topics() : std::make_shared<const TopicTable>(std::vector<TopicTable::Topic>(), 0);
+  return [table](const state::ConsumerGroup& group) {
     const state::GroupAssignment& stored = *group.assignment();
     std::vector<std::string> names;
     for (auto& member :
