@@ -8,6 +8,7 @@
 #include "access/secure_heap.hpp"
 #include "base/version.hpp"
 #include "node/options/bucket_flags.hpp"
+#include "node/options/dev_variable.hpp"
 #include "protocol/limits.hpp"
 #include "settings/credentials.hpp"
 #include "settings/plain_text.hpp"
@@ -565,22 +566,6 @@ Options derive(Raw raw) {
   return options;
 }
 
-// A stray variable must neither make real data temporary nor keep a real member from starting. So only a node that has
-// no other sign of being a member is refused: it would join whatever runs at the default address.
-void check_dev_variable(const settings::Environment& environment, Options& options) {
-  const auto variable = environment.find("BELLWETHER_DEV");
-  if (options.is_dev || variable == environment.end() || variable->second.empty()) return;
-  bool is_on = false;
-  if (settings::into_switch(is_on).take(variable->second) && !is_on) return;
-  const std::string text =
-      "BELLWETHER_DEV has no effect: put --dev on the command line, or unset the variable";
-  std::error_code unknown;
-  if (!options.data_directory_is_given && !options.seeds_are_given && !options.make_master_on_error &&
-      !std::filesystem::exists(options.data_directory, unknown))
-    throw UsageError{text};
-  options.warnings.push_back(text);
-}
-
 }  // namespace
 
 std::variant<Options, EarlyExit> parse_options(const std::vector<std::string>& arguments,
@@ -593,7 +578,8 @@ std::variant<Options, EarlyExit> parse_options(const std::vector<std::string>& a
   if (const auto applied = raw.bucket.apply(environment, raw.options); !applied)
     throw UsageError{applied.error().what};
   Options options = derive(std::move(raw));
-  check_dev_variable(environment, options);
+  if (const auto checked = check_dev_variable(environment, options); !checked)
+    throw UsageError{checked.error().what};
   return options;
 } catch (const UsageError& error) {
   return EarlyExit{2, "bellwether-node: " + error.text + "; see --help\n"};
