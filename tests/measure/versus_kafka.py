@@ -33,11 +33,14 @@ Figures = dict[str, float]
 Rows = Iterator[tuple[str, Figures]]
 DRIVERS = pathlib.Path(__file__).with_name("versus_drivers")
 SYSTEMS = ("bellwether", "kafka", "kafka-sync")
-# Apart from the first, these settings only shorten the waits between the turns.
+# Apart from the first, these settings only shorten the waits for deletions and between the turns.
 KAFKA_SETTINGS = ("min.insync.replicas=2", "log.segment.delete.delay.ms=200", "log.initial.task.delay.ms=200",
-                  "group.initial.rebalance.delay.ms=0", "auto.create.topics.enable=false")
-PARTITIONS_PER_TOPIC = 250
-SHOWN = ("per_s", "cpu_us", "p50_ms", "p99_ms", "e2e_p50_ms", "e2e_p99_ms", "read_ratio", "resident_mib", "pause_ms")
+                  "group.initial.rebalance.delay.ms=0", "auto.create.topics.enable=false",
+                  "log.retention.check.interval.ms=2000")
+SHOWN = ("per_s", "cpu_us", "client_cpu_us", "p50_ms", "p99_ms", "e2e_p50_ms", "e2e_p99_ms", "read_ratio",
+         "write_ratio", "resident_mib", "disk_mib", "disk_mb_per_s", "share_of_disk", "pause_ms")
+# Each partition of a steady load keeps so many bytes.
+RETAINED_BYTES = 100_000_000
 
 
 @dataclasses.dataclass
@@ -64,11 +67,37 @@ class System:
                         total -= int((task / "schedstat").read_text().split()[0]) / 1e9
         return total
 
+    def disk_mib(self) -> float:
+        """Includes removed files that a server still has open."""
+        blocks = {}
+        descriptors = (path for pid in self.pids_by_port.values() for path in pathlib.Path(f"/proc/{pid}/fd").iterdir())
+        for path in itertools.chain(self.folder.rglob("*"), descriptors):
+            with contextlib.suppress(OSError):
+                if path.resolve().is_relative_to(self.folder.resolve()):
+                    status = path.stat()
+                    blocks[status.st_ino] = status.st_blocks
+        return sum(blocks.values()) / 2048
+
+    def written_bytes(self) -> int:
+        """Prefers the device's counter, which includes the file system's own writes."""
+        device = self.folder.stat().st_dev
+        counters = pathlib.Path(f"/sys/dev/block/{os.major(device)}:{os.minor(device)}/stat")
+        return 512 * int(counters.read_text().split()[6]) if counters.exists() else self.total("io", "write_bytes")
+
     def drop_page_cache(self) -> None:
         os.sync()
         for path in self.folder.rglob("*"):
             with contextlib.suppress(FileNotFoundError, IsADirectoryError), open(path, "rb") as file:
                 os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
+
+
+@dataclasses.dataclass
+class Load:
+    partitions: int
+    run: Callable[["Clients"], Rows]
+    topics: int = 1
+    # The first topic has this `retention.bytes`, unless it is 0.
+    retained_bytes: int = 0
 
 
 @contextlib.contextmanager
@@ -113,7 +142,7 @@ class Clients:
                                    stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
         self.numbers = itertools.count()
         self.system = System("", work, {})
-        self.topic, self.partitions = "", 0
+        self.topic, self.load = "", LOADS["100B"]
 
     def measured(self, size: int, work: Callable[[], Figures]) -> Figures:
         system = self.system
@@ -127,6 +156,8 @@ class Clients:
         figures |= {"per_s": count / figures["seconds"], "cpu_us": 1e6 * (system.cpu_s() - cpu_s) / count,
                     "read_ratio": (system.total("io", "rchar") - read_bytes) / (count * size),
                     "resident_mib": system.total("status", "VmRSS") / 1024}
+        if "client_cpu_s" in figures:
+            figures["client_cpu_us"] = 1e6 * figures["client_cpu_s"] / count
         if perf:
             perf.send_signal(signal.SIGINT)
             perf.wait()
@@ -135,9 +166,8 @@ class Clients:
     @contextlib.contextmanager
     def librdkafka(self, mode: str, *words: str, **more: object) -> Iterator[tuple[int, Callable[[], Figures]]]:
         """Starts the client. Yields the leader's port, and a function that runs the load."""
-        topics = -(-self.partitions // PARTITIONS_PER_TOPIC)
-        more |= {"servers": self.system.servers, "topic": self.topic, "topics": topics,
-                 "partitions": self.partitions // topics}
+        more |= {"servers": self.system.servers, "topic": self.topic, "topics": self.load.topics,
+                 "partitions": self.load.partitions}
         client = processes.start([self.work / "load", mode, *words, *(f"{key}={more[key]}" for key in more)],
                                  stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
         try:
@@ -173,9 +203,9 @@ class Clients:
         return self.tool("ProducerPerformance", size, count, "--throughput", -1, "--payload-file",
                          self.work / f"lines-{size}", "--key-distribution", "random", "--record-key-range", 100_000)
 
-    def create_topics(self, system: System, partitions: int) -> None:
-        self.system, self.topic, self.partitions = system, f"{system.name}-{next(self.numbers)}", partitions
-        with self.librdkafka("create", sync=int(system.name == "kafka-sync")) as (_, run):
+    def create_topics(self, system: System, load: Load) -> None:
+        self.system, self.topic, self.load = system, f"{system.name}-{next(self.numbers)}", load
+        with self.librdkafka("create", sync=int(system.name == "kafka-sync"), retain=load.retained_bytes) as (_, run):
             run()
 
     def delete_topics(self) -> None:
@@ -189,7 +219,7 @@ class Clients:
             time.sleep(2)
 
     def warm_up(self, kafka: System) -> None:
-        self.create_topics(kafka, 12)
+        self.create_topics(kafka, LOADS["100B"])
         self.produce(100, 25, "linger.ms=0", "batch.num.messages=10", rate=10_000, follow=1)
         self.produce(100, 10, "linger.ms=0", rate=-1)
         for codec in ("none", "lz4", "zstd"):
@@ -201,6 +231,39 @@ class Clients:
 
 def writes(size: int, *words: str, **more: object) -> Callable[[Clients], Rows]:
     return lambda clients: iter([("", clients.produce(size, 2.5, *words, **more))])
+
+
+def disk_bytes_per_s(folder: pathlib.Path, seconds: float) -> float:
+    """Returns the rate of each of three synchronous writers that do nothing else, and delete nothing meanwhile."""
+    os.sync()
+    files = [folder / f"disk-{number}" for number in range(3)]
+    began = time.monotonic()
+    for writer in [processes.start(["timeout", str(seconds), "dd", "if=/dev/zero", f"of={file}", "bs=4M", "count=750",
+                                    "oflag=dsync", "status=none"]) for file in files]:
+        writer.wait()
+    rate = statistics.mean(file.stat().st_size for file in files) / (time.monotonic() - began)
+    for file in files:
+        file.unlink()
+    os.sync()
+    return rate
+
+
+def steady(size: int, *words: str, topics: int = 1) -> Load:
+    """Writes until retention is deleting data, and then measures each minute."""
+    def run(clients: Clients) -> Rows:
+        system, load = clients.system, clients.load
+        disk_rate = disk_bytes_per_s(clients.work, 8 * clients.options.scale)
+        count = 0.0
+        while count * size < 1.5 * load.partitions * load.retained_bytes:
+            count += clients.produce(size, 5, *words)["messages"]
+        for minute in range(1, clients.options.minutes + 1):
+            before = system.written_bytes()
+            figures = clients.produce(size, 60, *words)
+            yield f"min {minute}", figures | {
+                "write_ratio": (system.written_bytes() - before) / (3 * size * figures["messages"]),
+                "disk_mib": system.disk_mib(), "disk_mb_per_s": disk_rate / 1e6,
+                "share_of_disk": figures["per_s"] * size / disk_rate}
+    return Load(12, run, topics, RETAINED_BYTES)
 
 
 def java_writes(clients: Clients) -> Rows:
@@ -232,22 +295,24 @@ def kill_leader(clients: Clients) -> Rows:
         yield "", {"pause_ms": run()["pause_ms"]}
 
 
-# Each load has its number of partitions.
-LOADS: dict[str, tuple[int, Callable[[Clients], Rows]]] = {
-    "100B": (12, writes(100)), "100B-1": (1, writes(100)), "100B-1000": (1000, writes(100)),
-    "1KB": (12, writes(1000)), "1KB-1": (1, writes(1000)), "java": (12, java_writes),
-    "lz4": (12, writes(1000, "compression.type=lz4")), "zstd": (12, writes(1000, "compression.type=zstd")),
-    "one": (1, writes(100, "linger.ms=0", rate=-1)), "live-1000": (1000, writes(100, rate=500, follow=1)),
-    "backlog": (12, backlog), "large-batches": (12, large_batches), "kill": (1, kill_leader)}
+LOADS = {
+    "steady-100B": steady(100), "steady-1KB": steady(1000), "steady-live": steady(1000, "follow=1"),
+    "steady-kept": steady(1000, "second_topic_every=20", topics=2),
+    "100B": Load(12, writes(100)), "100B-1": Load(1, writes(100)), "100B-1000": Load(250, writes(100), topics=4),
+    "1KB": Load(12, writes(1000)), "1KB-1": Load(1, writes(1000)), "java": Load(12, java_writes),
+    "lz4": Load(12, writes(1000, "compression.type=lz4")), "zstd": Load(12, writes(1000, "compression.type=zstd")),
+    "one": Load(1, writes(100, "linger.ms=0", rate=-1)),
+    "live-1000": Load(250, writes(100, rate=500, follow=1), topics=4),
+    "backlog": Load(12, backlog), "large-batches": Load(12, large_batches), "kill": Load(1, kill_leader)}
 
 
 def take_turn(clients: Clients, load: str, system: System) -> Rows:
-    partitions, run = LOADS[load]
+    run = LOADS[load].run
     with contextlib.ExitStack() as stack:
         # A cluster that has lost a node is of no use for the next turn.
         if run is kill_leader:
             system = stack.enter_context(running(system.name, clients.options.bin))
-        clients.create_topics(system, partitions)
+        clients.create_topics(system, LOADS[load])
         yield from run(clients)
         if run is not kill_leader:
             clients.delete_topics()
@@ -272,6 +337,7 @@ def main() -> None:
     parser.add_argument("--systems", nargs="+", choices=SYSTEMS, default=SYSTEMS, help="kafka-sync syncs each message")
     parser.add_argument("--former-bin", type=pathlib.Path, nargs="+", default=[], help="other builds to compare")
     parser.add_argument("--rounds", type=int, default=3, help="the turns of each system")
+    parser.add_argument("--minutes", type=int, default=1, help="the length of a steady load")
     parser.add_argument("--scale", type=float, default=1, help="multiplies all durations and counts")
     parser.add_argument("--librdkafka", type=pathlib.Path, default="/usr", help="the prefix of its installation")
     parser.add_argument("--keep-gib", type=float, default=8, help="free memory to keep from a virtual machine's host")

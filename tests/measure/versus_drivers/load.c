@@ -18,7 +18,8 @@
   }
 
 static char **words, why[512], names[16][200];
-static int topic_count, partitions, all, is_timed;
+static int topic_count, partitions, all;
+static volatile int is_timed;
 static long acked, size, first_offsets[4096];
 static volatile long followed;
 static double last_ack, gap;
@@ -164,6 +165,10 @@ static void administer(int creates) {
   for (int i = 0; i < topic_count; ++i) {
     made[i] = rd_kafka_NewTopic_new(names[i], partitions, 3, why, sizeof why),
     gone[i] = rd_kafka_DeleteTopic_new(names[i]);
+    if (i == 0 && number("retain")) {
+      rd_kafka_NewTopic_set_config(made[i], "retention.bytes", text("retain", ""));
+      rd_kafka_NewTopic_set_config(made[i], "segment.bytes", "50000000");
+    }
     if (number("sync")) rd_kafka_NewTopic_set_config(made[i], "flush.messages", "1");
   }
   begin(0);
@@ -197,7 +202,7 @@ static void* follow(void* queue) {
   while (!is_over) {
     rd_kafka_message_t* m = rd_kafka_consume_queue(queue, 100);
     double due = 0;
-    if (m && !m->err) memcpy(&due, m->payload, sizeof due);
+    if (is_timed && m && !m->err) memcpy(&due, m->payload, sizeof due);
     if (due > 0) note(&seen, now() - due);
     followed += m && !m->err;
     if (m) rd_kafka_message_destroy(m);
@@ -224,12 +229,18 @@ static void consume(void) {
   end(consumed);
 }
 
+// Returns the partition of the nth message, counted through the topics. One message in `every` goes to the second topic.
+static long partition_of(long n, long every) {
+  if (!every) return n % all;
+  return n % every ? (n - n / every) % partitions : partitions + n / every % partitions;
+}
+
 // Partitions take turns, as with keys. The rate 0 sends as fast as possible, and -1 one message at a time.
 static void produce(void) {
   static char lines[1 << 23];
   FILE* file = fopen(text("lines", ""), "r");
   MUST(file);
-  long kinds = fread(lines, 1, sizeof lines, file) / (size + 1), n = 0;
+  long kinds = fread(lines, 1, sizeof lines, file) / (size + 1), n = 0, every = number("second_topic_every");
   double rate = number("rate"), seconds = number("seconds");
   rd_kafka_t* kafka = client(RD_KAFKA_PRODUCER);
   int port = write_to_each(kafka), follows = number("follow"), outlasts = number("outlast");
@@ -245,7 +256,8 @@ static void produce(void) {
   begin(port);
   for (double t; (t = now()) < begun + seconds || (outlasts && t > last_ack + 0.1);) {
     if (rate == 0) {
-      for (int i = 0; i < 256; ++i, ++n) send_one(kafka, n, lines + n % kinds * (size + 1), 0, 0);
+      for (int i = 0; i < 256; ++i, ++n)
+        send_one(kafka, partition_of(n, every), lines + n % kinds * (size + 1), 0, 0);
       rd_kafka_poll(kafka, 0);
     } else if (rate < 0) {
       send_one(kafka, n, lines + n % kinds * (size + 1), 0, t);
@@ -263,7 +275,7 @@ static void produce(void) {
   if (follows) {
     is_over = 1;
     pthread_join(follower, NULL);
-    MUST(seen.n == n);
+    MUST(followed == all + n);
   }
   end(n);
 }
