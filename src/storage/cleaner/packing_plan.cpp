@@ -8,6 +8,15 @@ namespace bellwether::storage {
 
 namespace {
 
+// Under load, a checkpoint lies some megabytes after the end of a segment. Returns true if packing beyond the border
+// would copy from a segment that is about to expire (RT3). A segment that filled slowly also expires too slowly.
+bool is_followed_by_expiring(const DiskLayout& layout, Index border) {
+  constexpr std::uint64_t span_ms_max = 10'000;
+  const auto next = std::ranges::upper_bound(layout.segments, border, {}, &Extent::to);
+  return next != layout.segments.end() && next->is_expiring() &&
+         next->latest_ms <= next->first_ms + span_ms_max;
+}
+
 // The base moves in steps of about one file, so that packing needs little free space.
 PackingPlan plan_step(const CleaningRules& rules, const PackingTerms& terms, std::span<const Extent> segments,
                       bool is_pressed) {
@@ -26,9 +35,12 @@ PackingPlan plan_step(const CleaningRules& rules, const PackingTerms& terms, std
   const std::uint64_t slack = is_pressed ? 0 : 2 * CheckpointKeeper::spacing_ratio * terms.checkpoint_bytes;
   const std::uint64_t limit = rules.segment_bytes() + std::min(terms.position_after(border) + slack,
                                                                terms.position_after(segments.back().to));
+  const bool spares_next =
+      !is_pressed && terms.awaited == 0 && is_followed_by_expiring(rules.layout(), segments.back().to);
   PackingPlan plan;
   for (const Index index : terms.checkpoints) {
     if (plan.to >= border || terms.position_after(index) > limit) break;
+    if (spares_next && index > segments.back().to) return plan;
     if (index >= segments.front().to) plan.to = plan.next_base = index;
   }
   // The last attempt may have had no space for the live data between the segment's end and the checkpoint.

@@ -21,6 +21,11 @@ bool expires_about_now(const Extent& extent, std::uint64_t retain_ms, std::uint6
   return extent.first_ms <= now_ms - retain_ms && now_ms - retain_ms < extent.latest_ms + overdue_ms_max;
 }
 
+bool has_just_ended(const Extent& extent, std::uint64_t now_ms) {
+  constexpr std::uint64_t recent_ms = 5'000;
+  return now_ms < extent.latest_ms + recent_ms && !is_misdated(extent.latest_ms, now_ms);
+}
+
 // The rest of a segment that was ended early is dead. A smaller rest is the price of a large last batch.
 std::uint64_t spent_bytes(const SegmentPlace& place) {
   const std::uint64_t used = place.end - place.header.start;
@@ -120,7 +125,8 @@ void Survey::measure(Extent& extent, std::uint64_t used_bytes, const Usage& usag
     const state::LiveRange* range = terms.table.find(line.partition);
     if (range == nullptr) continue;
     if (range->is_exempt) exempt += bytes;
-    if (expires_about_now(extent, range->retain_ms, terms.agreed_ms)) expiring += bytes;
+    if (expires_about_now(extent, range->retain_ms, terms.agreed_ms) || is_outgrown_soon(line, *range))
+      expiring += bytes;
   }
   const std::uint64_t all = std::max(stored, used_bytes);
   extent.is_known = true;
@@ -128,10 +134,17 @@ void Survey::measure(Extent& extent, std::uint64_t used_bytes, const Usage& usag
       extent.bytes - (live == 0 ? 0 : std::max<std::uint64_t>(scaled(extent.bytes, live, all), 1));
   extent.exempt_bytes = std::min(scaled(extent.bytes, exempt, all), extent.live_bytes());
   extent.expiring_bytes = scaled(extent.bytes, expiring, all);
-  if (report_) add_to_report(usage, terms);
+  if (report_) add_to_report(usage, terms, has_just_ended(extent, terms.agreed_ms));
 }
 
-void Survey::add_to_report(const Usage& usage, const Terms& terms) {
+// Returns true if `retention.bytes` trims the line once the partition has grown as much again as it just has.
+bool Survey::is_outgrown_soon(const UsageLine& line, const state::LiveRange& range) const {
+  const auto newer = met_.find(line.partition);
+  if (!range.retain_bytes || newer == met_.end() || newer->second.recent_bytes == 0) return false;
+  return newer->second.bytes + newer->second.recent_bytes >= *range.retain_bytes;
+}
+
+void Survey::add_to_report(const Usage& usage, const Terms& terms, bool is_recent) {
   lines_ += usage.lines.size();
   for (const UsageLine& line : usage.lines) {
     const state::LiveRange* range = terms.table.find(line.partition);
@@ -145,6 +158,7 @@ void Survey::add_to_report(const Usage& usage, const Terms& terms) {
         stored_between(line, first_live(terms.table, terms.manifest.cut, line.partition, usage.to), next);
     if (!range->retain_bytes || !usage.is_exact || txn::is_abort_list(line.partition)) continue;
     met.bytes = line.next <= next ? met.bytes + line.bytes : std::max(met.bytes, line.bytes);
+    if (is_recent) met.recent_bytes = met.bytes;
     if (met.bytes < *range->retain_bytes) continue;
     partition.trim_to = std::max(partition.trim_to, met.first);
     partition.retain_bytes = *range->retain_bytes;
@@ -163,8 +177,9 @@ DiskReport Survey::sweep(const Terms& terms) {
   segments_.clear();
   lines_ = 0;
   report_.emplace();
-  add_to_report(files_.map().newest_usage(), terms);
+  add_to_report(files_.map().newest_usage(), terms, false);
   const DiskLayout found = layout(terms);
+  expects_growth_ = std::ranges::any_of(met_, [](const auto& met) { return met.second.recent_bytes > 0; });
   met_.clear();
 
   DiskReport report = *std::exchange(report_, std::nullopt);

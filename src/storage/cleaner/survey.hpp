@@ -32,6 +32,8 @@ class Survey {
   Extent newest_segment(const Terms& terms);
   // Returns how long to wait after the last sweep, so that sweeps take a small share of a core.
   std::uint64_t pause_ms() const { return (packed_.size() + segments_.size()) / 4 + lines_ / 250; }
+  // Returns true if the last sweep counted on further appends. They may never come, so the sweep has to be repeated.
+  bool expects_growth() const { return expects_growth_; }
   void on_scanned(std::uint64_t segment) { segments_.erase(segment); }
 
  private:
@@ -39,12 +41,15 @@ class Survey {
   struct Met {
     Offset first = 0;
     std::uint64_t bytes = 0;
+    // So many of these bytes were appended within the last seconds.
+    std::uint64_t recent_bytes = 0;
   };
 
   void redate(DiskLayout& layout, const Terms& terms);
   std::optional<std::uint64_t> time_of_entry(Index index);
   void measure(Extent& extent, std::uint64_t used_bytes, const Usage& usage, const Terms& terms);
-  void add_to_report(const Usage& usage, const Terms& terms);
+  bool is_outgrown_soon(const UsageLine& line, const state::LiveRange& range) const;
+  void add_to_report(const Usage& usage, const Terms& terms, bool is_recent);
 
   LogFiles& files_;
   BatchSource& source_;
@@ -52,6 +57,7 @@ class Survey {
   std::map<std::uint64_t, Extent> segments_;
   std::map<Index, std::optional<std::uint64_t>> entry_times_;
   std::uint64_t lines_ = 0;
+  bool expects_growth_ = false;
   // These two are used during a sweep.
   std::optional<DiskReport> report_;
   std::unordered_map<PartitionId, Met> met_;

@@ -133,6 +133,24 @@ TEST(PackingPlan, WithLittleSpaceTheBaseFollowsEachSegment) {
   EXPECT_EQ(plan().missing_checkpoint, 10u);
 }
 
+TEST(PackingPlan, TheBaseDoesNotReachIntoASegmentThatIsAboutToExpire) {
+  DiskLayout layout{.files = {}, .segments = extents({whole, whole, 0})};
+  PackingTerms terms{.checkpoints = {11, 21},
+                     .position_after = [](Index index) { return index * whole / 10; }};
+  const auto plan = [&](bool is_low_on_space) {
+    return plan_packing(CleaningRules(layout, {.replay_bytes = 0}, whole, is_low_on_space), terms);
+  };
+  EXPECT_EQ(plan(false).to, 21U);
+  layout.segments.back().expiring_bytes = whole;
+  EXPECT_EQ(plan(false).to, 11U);
+  EXPECT_EQ(plan(true).to, 21U);
+  terms.checkpoints = {21};
+  EXPECT_EQ(plan(false).to, 0U);
+  EXPECT_FALSE(plan(false).missing_checkpoint);
+  layout.segments.back().latest_ms += 3'600'000;
+  EXPECT_EQ(plan(false).to, 21U);
+}
+
 TEST(CleaningRules, LiveSegmentsArePackedAsTheDiskFills) {
   const auto packed_with_free = [](std::uint64_t segments) {
     const DiskLayout layout{
