@@ -2,7 +2,7 @@ bellwether_layer(storage
   SOURCES
     disk_writer.cpp index_file.cpp log_files.cpp log_map.cpp log_store.cpp log_tail.cpp log_trimmer.cpp log_writer.cpp
     page_cache.cpp part_index.cpp repair_file.cpp retention.cpp room_gauge.cpp segment_index.cpp segment_list.cpp
-    segment_supply.cpp segmented_log.cpp write_once.cpp
+    segment_pool.cpp segment_supply.cpp segmented_log.cpp write_once.cpp
     archive/after_reset.cpp archive/archive.cpp archive/chunk.cpp archive/manifest.cpp archive/packed_file.cpp archive/packer.cpp
     archive/sections.cpp archive/usage.cpp
     checkpoint/checkpoint_backfill.cpp checkpoint/checkpoint_choice.cpp checkpoint/checkpoint_file.cpp

@@ -48,6 +48,8 @@ void DiskWriter::hand_over(Records records) {
 // The disk thread sleeps, nothing queues up that it was woken for, and the disk is no slower than it is to wake a thread.
 bool DiskWriter::may_be_kept() const {
   if (failed_ || last_sync_took_.load() > kept_time_max) return false;
+  // A write to a reused file may have to read a block first, or to clear the file's rest.
+  if (files_.segment_pool().has_stale_data()) return false;
   return looks_on_ && !writes_kept_ && (kept_ || queue_.size() == 1) && queued_bytes_ <= kept_bytes_max;
 }
 

@@ -36,7 +36,7 @@ LogFiles::LogFiles(OpenedLog opened, const LogOptions& options, Background& back
                    std::move(opened.checkpoints), events_.log.on_side_failure),
       state_files_(*folder_, log_),
       cached_(options.backlog_cache_bytes / options.segment_bytes),
-      trimmer_(*folder_, background, events_.log.on_side_failure),
+      trimmer_(*folder_, background, supply_.pool(), events_.log.on_side_failure),
       writer_(supply_with_reserves(), *map_, gauge_, std::move(opened.end), writer_events()) {
   if (archive_->manifest()) checkpoints_.keep_some_for_the_base();
 }

@@ -47,6 +47,7 @@ class LogFiles {
   void expect(
       const std::vector<replication::NumberedRecord>& records);  // these will be written, in this order
   LogWriter& writer() { return writer_; }
+  SegmentPool& segment_pool() { return supply_.pool(); }
   Result<RecordNumber> sync();  // of all that is written; up to which record all is durable
 
   // ---- checkpoints and what is dropped for them

@@ -78,6 +78,8 @@ struct LogOptions {
   std::uint64_t backlog_cache_bytes = 0;
   // Segments reserve no disk space. This is only for data that is thrown away.
   bool is_sparse = false;
+  // A busy log overwrites the files of dropped segments (segment_pool.hpp).
+  bool reuses_segments = false;
   std::chrono::milliseconds tries_again_after{1000};     // to make a segment that there was no room for
   std::function<std::uint64_t()> draw_id = random_bits;  // of a log, of a file; from any thread
 };

@@ -31,6 +31,14 @@ Result<void> remove_if_there(Folder& folder, const std::vector<std::string>& nam
   return folder.remove(name);
 }
 
+// A segment that needed a repair may lie on bad blocks, so its file is not reused.
+Result<void> retire_or_remove(Folder& folder, SegmentPool& pool, const std::vector<std::string>& names, std::uint64_t number) {
+  const std::string name = segment_name(number);
+  if (std::ranges::find(names, name) == names.end()) return {};
+  if (std::ranges::find(names, repair_name(number)) != names.end()) return folder.remove(name);
+  return pool.retire(number).and_then([&](bool is_kept) { return is_kept ? Result<void>() : folder.remove(name); });
+}
+
 }  // namespace
 
 void LogTrimmer::trim(std::uint64_t before) {
@@ -46,7 +54,7 @@ void LogTrimmer::remove_oldest(std::uint64_t before) {
     removed = remove_if_there(folder_, *names, index_name(oldest));
     if (removed) removed = remove_if_there(folder_, *names, repair_name(oldest));
     if (removed) removed = remove_if_there(folder_, *names, usage_name(oldest));
-    if (removed) removed = remove_if_there(folder_, *names, segment_name(oldest));
+    if (removed) removed = retire_or_remove(folder_, pool_, *names, oldest);
     if (removed) removed = folder_.sync();
     if (removed) trim(before);
   }

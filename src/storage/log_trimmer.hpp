@@ -10,13 +10,14 @@
 
 #include "storage/files/background.hpp"
 #include "storage/files/folder.hpp"
+#include "storage/segment_pool.hpp"
 
 namespace bellwether::storage {
 
 class LogTrimmer {
  public:
-  LogTrimmer(Folder& folder, Background& background, std::function<void(Error)> on_failure)
-      : folder_(folder), background_(background), on_failure_(std::move(on_failure)) {}
+  LogTrimmer(Folder& folder, Background& background, SegmentPool& pool, std::function<void(Error)> on_failure)
+      : folder_(folder), background_(background), pool_(pool), on_failure_(std::move(on_failure)) {}
 
   void trim(std::uint64_t before);  // the segments before this number, and their indexes
 
@@ -25,6 +26,7 @@ class LogTrimmer {
 
   Folder& folder_;
   Background& background_;
+  SegmentPool& pool_;
   const std::function<void(Error)> on_failure_;
 };
 

@@ -54,7 +54,7 @@ Result<void> LogWriter::write(std::span<const Records> batches) {
 
 Result<RecordNumber> LogWriter::sync() {
   const std::uint64_t bytes = written_to_ - synced_to_;
-  if (auto synced = sync_segment(); !synced) return tl::unexpected(std::move(synced.error()));
+  if (auto synced = supply_.pool().is_active() ? sync_segment() : clear_rest_and_sync(); !synced) return tl::unexpected(std::move(synced.error()));
   if (auto zeroed = write_zeros_if_slow(bytes); !zeroed) return tl::unexpected(std::move(zeroed.error()));
   waits_for_sync_ = false;
   durable_number_ = written_number_;
@@ -63,6 +63,10 @@ Result<RecordNumber> LogWriter::sync() {
 }
 
 Result<void> LogWriter::write_mark() {
+  // The log has become idle, and may not be written again for long.
+  if (segment_.stale) {
+    if (auto cleared = clear_rest_and_sync(); !cleared) return cleared;
+  }
   if (written_to_ + record_header_bytes + ending_record_bytes > segment_.header.limit()) {
     told_to_ = synced_to_;  // not worth a segment: the next record's ending and opening tell it
     return {};
@@ -139,7 +143,7 @@ Result<void> LogWriter::go_on_in_next_segment() {
   if (!next) return tl::unexpected(std::move(next.error()));
   batch_->add_ending(next->header.file);
   if (auto done = put(); !done) return done;
-  if (auto done = sync_segment(); !done) return done;
+  if (auto done = clear_rest_and_sync(); !done) return done;
   const SegmentPlace full = map_.end_segment(written_to_);
   SegmentIndex index;
   opening_ = map_.open_segment(next->header, &index);
@@ -169,6 +173,15 @@ Result<void> LogWriter::sync_segment() {
   // Not before this one has begun on the disk, too: so what is made ahead is never more than one segment.
   ask_for_next();
   return {};
+}
+
+// Deleted messages must not live on in the unused part of a reused file.
+Result<void> LogWriter::clear_rest_and_sync() {
+  if (segment_.stale) {
+    if (auto cleared = segment_.disk->clear_from(written_to_ - segment_.header.start); !cleared) return cleared;
+    segment_.zeroed_to = 0;
+  }
+  return sync_segment().map([this] { segment_.stale.reset(); });
 }
 
 // A segment that was begun during a burst has no zeros (SegmentSupply). When single appends follow, one in hundreds

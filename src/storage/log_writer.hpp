@@ -58,7 +58,7 @@ class LogWriter {
   Result<void> write_mark();
   // Has the next write() end this segment early, so that the cleaner can free it. Any thread may call this.
   void end_early(std::uint64_t segment) { ends_early_ = segment; }
-  bool wants_mark() const { return synced_to_ > told_to_; }
+  bool wants_mark() const { return synced_to_ > told_to_ || segment_.stale; }
 
   bool is_all_durable() const { return durable_number_ == written_number_; }
 
@@ -71,6 +71,7 @@ class LogWriter {
   Result<void> go_on_in_next_segment();
   Result<void> put();
   Result<void> sync_segment();
+  Result<void> clear_rest_and_sync();
   Result<void> write_zeros_if_slow(std::uint64_t synced_bytes);
   std::uint64_t room_left() const;  // for records in this segment
   void ask_for_next();

@@ -1,6 +1,7 @@
 #include "storage/segment_supply.hpp"
 
 #include <algorithm>
+#include <array>
 #include <string>
 #include <utility>
 
@@ -17,7 +18,7 @@ namespace {
 // The header gets the file's birth, which a rename keeps.
 Result<void> write_staging(Folder& folder, const std::string& staging, SegmentHeader& header,
                            std::span<const Piece> records) {
-  auto disk = folder.create(staging);
+  auto disk = header.is_reused ? folder.open(staging) : folder.create(staging);
   if (!disk) return tl::unexpected(std::move(disk.error()));
   header.birth_s = (*disk)->birth_s();
   const auto encoded = encode_segment_header(header);
@@ -37,11 +38,8 @@ Error not_made(const Error& error) {
   return {error.code, what + ": " + error.what};
 }
 
-}  // namespace
-
-Result<OpenSegment> make_segment(Folder& folder, SegmentHeader header, std::span<const Piece> records) {
+Result<OpenSegment> make_segment_in(Folder& folder, const std::string& staging, SegmentHeader header, std::span<const Piece> records) {
   const std::string name = segment_name(header.number);
-  const std::string staging = name + std::string(staging_suffix);
   auto written = write_staging(folder, staging, header, records);
   if (written) written = folder.rename(staging, name);
   if (!written) {
@@ -54,6 +52,23 @@ Result<OpenSegment> make_segment(Folder& folder, SegmentHeader header, std::span
   return OpenSegment{header, *std::move(named)};
 }
 
+// The zeros let recovery see that no record has been written yet.
+Result<OpenSegment> reuse_as_segment(Folder& folder, const SegmentPool::File& file, SegmentHeader header) {
+  static constexpr std::array<std::byte, reused_cleared_bytes - segment_header_bytes> zeros{};
+  const Piece piece(zeros);
+  header.is_reused = true;
+  auto segment = make_segment_in(folder, file.name, header, {&piece, 1});
+  if (segment) segment->stale = file.stale;
+  return segment;
+}
+
+}  // namespace
+
+Result<OpenSegment> make_segment(Folder& folder, SegmentHeader header, std::span<const Piece> records) {
+  header.is_reused = false;
+  return make_segment_in(folder, segment_name(header.number) + std::string(staging_suffix), header, records);
+}
+
 SegmentSupply::SegmentSupply(Folder& folder, Background& background, RoomGauge& gauge,
                              const LogOptions& options, std::optional<OpenSegment> spare,
                              const LogStore::Events& events)
@@ -63,7 +78,8 @@ SegmentSupply::SegmentSupply(Folder& folder, Background& background, RoomGauge& 
       segment_bytes_(options.segment_bytes),
       draw_id_(options.draw_id),
       tries_again_after_(options.tries_again_after),
-      events_(events) {
+      events_(events),
+ pool_(folder, background, options, {[this] { clear_spare(); }, events.on_side_failure}) {
   if (!spare) return;
   asked_for_ = spare->header.number;
   ready_ = *std::move(spare);
@@ -72,7 +88,7 @@ SegmentSupply::SegmentSupply(Folder& folder, Background& background, RoomGauge& 
 
 void SegmentSupply::prepare_after(const SegmentHeader& last) {
   if (std::exchange(asked_for_, last.number + 1) == last.number + 1) return;
-  background_.add([this, last] { prepare(last); });
+  background_.add([this, last] { pool_.on_segment_begun(); prepare(last); });
 }
 
 void SegmentSupply::prepare(const SegmentHeader& last) {
@@ -108,7 +124,11 @@ void SegmentSupply::try_again() {
 
 Result<OpenSegment> SegmentSupply::make_after(const SegmentHeader& last) {
   if (auto room = check_room(); !room) return tl::unexpected(std::move(room.error()));
-  return make_segment(folder_, header_after(last, segment_bytes_, FileId{draw_id_()}));
+  const SegmentHeader header = header_after(last, segment_bytes_, FileId{draw_id_()});
+  const auto file = pool_.take();
+  if (!file) return make_segment(folder_, header);
+  reused_ = header.number;
+  return reuse_as_segment(folder_, *file, header);
 }
 
 // Asked first: to try would take the last room of the disk each time, if only for a moment.
@@ -154,6 +174,16 @@ void SegmentSupply::write_zeros_until_taken(std::uint64_t number, std::uint64_t 
   end_zeros(segment->disk->write_zeros(from, end - from));
   if (end < segment_bytes_)
     background_.add_after(zeros_pause, [this, number, end] { write_zeros_until_taken(number, end); });
+}
+
+// If the writer has taken the segment meanwhile, the writer clears it.
+void SegmentSupply::clear_spare() {
+  OpenSegment* const segment = begin_zeros(std::exchange(reused_, 0));
+  if (segment == nullptr) return;
+  Disk& disk = *segment->disk;
+  auto cleared = disk.clear_from(segment_header_bytes).and_then([&disk] { return disk.sync(); });
+  if (cleared) segment->stale.reset();
+  end_zeros(std::move(cleared));
 }
 
 OpenSegment* SegmentSupply::begin_zeros(std::uint64_t number) {

@@ -23,6 +23,7 @@
 #include "storage/format/segment_format.hpp"
 #include "storage/log_store.hpp"
 #include "storage/room_gauge.hpp"
+#include "storage/segment_pool.hpp"
 
 namespace bellwether::storage {
 
@@ -31,6 +32,8 @@ struct OpenSegment {
   std::unique_ptr<Disk> disk;
   // The file is known to be written up to here, with records or zeros. The rest may be only reserved.
   std::uint64_t zeroed_to = 0;
+  // A reused file has this token until the space after its records has been cleared.
+  StaleData stale = {};
 };
 
 // Durable under its name when it returns; an interrupted one leaves at most a file of another name, one that
@@ -48,6 +51,7 @@ class SegmentSupply {
 
   void prepare_after(const SegmentHeader& last);  // in the background; nothing if that was asked before
   Result<OpenSegment> take();                     // waits until it is there; prepare_after() came before
+  SegmentPool& pool() { return pool_; }
 
   // The next checkpoint will have about so many bytes. Segments leave it that room on the disk: without a checkpoint nothing of
   // the log can be dropped. From any thread.
@@ -66,7 +70,7 @@ class SegmentSupply {
   // Without a pause between the steps, every sync of the log waits for one, and a producer's requests pile up.
   static constexpr std::chrono::milliseconds zeros_pause{20};
   // A log that fills a segment within this time needs the disk's bandwidth more than cheap syncs.
-  static constexpr std::chrono::milliseconds zeros_after{5'000};
+  static constexpr std::chrono::milliseconds zeros_after = SegmentPool::busy_interval;
 
   void prepare(const SegmentHeader& last);
   void try_again();
@@ -75,6 +79,7 @@ class SegmentSupply {
   void tell_missing(const Error& error);
   void tell_made();
   void write_zeros_until_taken(std::uint64_t number, std::uint64_t from = segment_header_bytes);
+  void clear_spare();
   // Returns null if the segment of that number is taken.
   OpenSegment* begin_zeros(std::uint64_t number);
   void end_zeros(Result<void> result);
@@ -90,6 +95,7 @@ class SegmentSupply {
   std::atomic<std::uint64_t> cleaner_bytes_ = 0;
   std::uint64_t asked_for_ = 0;  // number of the newest one that is ready or being made
   bool has_made_one_ = false;    // in the background
+  std::uint64_t reused_ = 0;  // the newest reused segment
 
   std::mutex mutex_;  // guards the following
   std::condition_variable changed_;
@@ -98,6 +104,8 @@ class SegmentSupply {
   bool told_missing_ = false;
   bool is_wanted_ = false;      // take() waits
   bool writing_zeros_ = false;  // into the one that is ready
+
+  SegmentPool pool_;
 };
 
 }  // namespace bellwether::storage

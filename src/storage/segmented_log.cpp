@@ -32,7 +32,10 @@ SegmentedLog::SegmentedLog(OpenedLog opened, Index checkpoint, const LogOptions&
           [this](const SegmentHeader& segment, const SegmentIndex& index) {
             files_.keep_index(segment, index);
           },
-          events.on_damage),
+          [this, report = events.on_damage](const Damage& damage) {
+            files_.segment_pool().on_damage();
+            if (report) report(damage);
+          }),
       backfill_(files_, reader_, checkpointer_, options.retention, checkpoint, events.on_side_failure),
       options_(options) {}
 

@@ -292,6 +292,17 @@ int posix_fallocate(int file, off_t from, off_t count) {
 
 int posix_fallocate64(int file, off_t from, off_t count) { return posix_fallocate(file, from, count); }
 
+// The node uses this call only to make a range read as zeros.
+int fallocate(int file, int mode, off_t from, off_t count) {
+  const auto call = next<int (*)(int, int, off_t, off_t)>("fallocate");
+  if (!is_covered(file)) return call(file, mode, from, count);
+  const PowerCut::Call held(power());
+  power().note([&](Unsynced& unsynced) { unsynced.before_write(file, static_cast<std::uint64_t>(from), static_cast<std::uint64_t>(count)); });
+  return call(file, mode, from, count);
+}
+
+int fallocate64(int file, int mode, off_t from, off_t count) { return fallocate(file, mode, from, count); }
+
 int fsync(int file) { return sync_noted(file, "fsync"); }
 int fdatasync(int file) { return sync_noted(file, "fdatasync"); }
 

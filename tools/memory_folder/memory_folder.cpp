@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "storage/segment_pool.hpp"
+
 namespace bellwether::storage::memory {
 namespace {
 
@@ -78,7 +80,7 @@ class MemoryFolder::MemoryDisk final : public Disk {
     const std::scoped_lock lock(folder_.mutex_);
     if (auto room = folder_.take_room(*file_, bytes); !room) return room;
     if (auto begun = folder_.begin_operation(folder_.reserve_error_); !begun) return begun;
-    file_->written.assign(bytes, std::byte{0});
+    file_->written.resize(bytes);
     return {};
   }
 
@@ -87,6 +89,13 @@ class MemoryFolder::MemoryDisk final : public Disk {
     if (auto begun = folder_.begin_operation({}); !begun) return begun;
     std::fill_n(file_->written.begin() + signed_at(position), bytes, std::byte{0});
     std::fill_n(file_->durable.begin() + signed_at(position), bytes, std::byte{0});
+    return {};
+  }
+
+  Result<void> clear_from(std::uint64_t position) override {
+    const std::scoped_lock lock(folder_.mutex_);
+    if (auto begun = folder_.begin_operation(folder_.write_error_); !begun) return begun;
+    folder_.put(*file_, position, Contents(file_->written.size() - position));
     return {};
   }
 
@@ -102,10 +111,11 @@ class MemoryFolder::MemoryDisk final : public Disk {
   }
 
  private:
-  bool counts() const { return !name_.ends_with(staging_suffix); }
+  bool counts() const { return !name_.ends_with(staging_suffix) && !name_.ends_with(retired_suffix); }
 
   MemoryFolder& folder_;
   FilePtr file_;
+  std::shared_ptr<char> handle_ = file_->handles;
   std::string name_;
 };
 
@@ -168,6 +178,11 @@ class MemoryFolder::Handle final : public Folder {
     folder_.unsynced_names_.clear();
     folder_.durable_names_ = folder_.names_;
     return {};
+  }
+
+  bool is_unshared(const std::string& file) override {
+    const std::scoped_lock lock(folder_.mutex_);
+    return folder_.names_.at(file)->handles.use_count() == 1;
   }
 
   std::optional<std::uint64_t> free_bytes() const override { return std::nullopt; }

@@ -89,6 +89,8 @@ class MemoryFolder {
     std::set<std::size_t> failed;       // blocks that count as clean, and whose last sync failed
     std::optional<std::size_t> broken;  // that byte cannot be read
     std::uint32_t birth_s = 0;
+    // Each open handle has a copy of this pointer.
+    std::shared_ptr<char> handles = std::make_shared<char>();
   };
   using FilePtr = std::shared_ptr<File>;
   using Names = std::map<std::string, FilePtr>;

@@ -98,8 +98,8 @@ std::string state_lines(const storage::LogReading& reading, Offset first_offset)
           (base.index > 0
                ? "; entries up to " + std::to_string(base.index) + " are dropped, a snapshot replaces them\n"
                : ", nothing was dropped\n");
-  if (reading.torn_end > reading.position) {
-    text += "unfinished: " + std::to_string(reading.torn_end - reading.position) +
+  if (reading.report.torn_bytes > 0) {
+    text += "unfinished: " + std::to_string(reading.report.torn_bytes) +
             " bytes of a write that was never acknowledged, at the end; the next start cuts them off\n";
   }
   for (const std::string& note : reading.report.notes) text += "note: " + note + "\n";

@@ -149,6 +149,7 @@ void OwnData::note_whether_closed() {
 Result<void> OwnData::open_log() {
   storage::LogOptions log_options;
   log_options.backlog_cache_bytes = storage::usual_backlog_cache_bytes();
+  log_options.reuses_segments = true;
   log_options.may_create = !identity_;
   log_options.is_sparse = options_.is_dev;
   log_options.retention = options_.retention;

@@ -180,6 +180,7 @@ void Cleaner::begin_purge() {
       view_.purge > std::min(view_.settled, view_.table.index))
     return;
   purge_.emplace(files_, view_.purge);
+  files_.segment_pool().suspend();
   needs_sweep_ = true;
   next_sweep_ms_ = 0;
 }
@@ -202,6 +203,7 @@ void Cleaner::follow_purge(const DiskLayout& layout) {
   if (progress.is_done) {
     purged_ = progress.index;
     purge_.reset();
+    files_.segment_pool().resume();
   }
   events_.on_purge(std::move(progress));
 }
@@ -224,7 +226,7 @@ DiskLayout Cleaner::survey() {
     DiskReport report = survey_.sweep(terms);
     report.rewritten_bytes = rewritten_bytes_;
     events_.on_report(std::make_shared<const DiskReport>(std::move(report)));
-    needs_sweep_ = false;
+    needs_sweep_ = survey_.expects_growth();
     next_sweep_ms_ = view_.now_ms + 1 + survey_.pause_ms() / (is_low_on_space_ ? 10 : 1);
   }
   DiskLayout layout = survey_.layout(terms);

@@ -38,9 +38,11 @@ bool Purge::is_done(const DiskLayout& layout) const {
   std::set<std::uint64_t> listed;
   for (const Extent& file : layout.files) listed.insert(file.id);
   const auto names = files_.folder().list();
+  // The listing may miss a file that is being renamed, so the pool is asked afterwards.
+  if (files_.segment_pool().has_stale_data()) return false;
   return names && std::ranges::none_of(*names, [&](const std::string& name) {
            const auto packed = number_in_name(name, packed_suffix);
-           return (packed && !listed.contains(*packed)) ||
+           return (packed && !listed.contains(*packed)) || number_in_name(name, retired_suffix) ||
                   segment_number(name).value_or(UINT64_MAX) < oldest.header.number;
          });
 }

@@ -39,11 +39,15 @@ class Disk {
   virtual Result<void> write(std::uint64_t position, std::span<const Piece> pieces) = 0;
 
   // Makes an empty file one of so many bytes that read as zeros and have their blocks. Durable after sync().
+  // A file that already has this size keeps its contents.
   virtual Result<void> reserve(std::uint64_t bytes) = 0;
 
   // Writes zeros down where reserve() only promised them, durably: later syncs of what is written there are
   // cheaper.
   virtual Result<void> write_zeros(std::uint64_t position, std::uint64_t bytes) = 0;
+
+  // Makes the rest of the file read as zeros, as cheaply as possible, and keeps its blocks. Durable after sync().
+  virtual Result<void> clear_from(std::uint64_t position) = 0;
 
   virtual Result<void>
   sync() = 0;  // all that was written before is durable when it returns; never repeat a failed one

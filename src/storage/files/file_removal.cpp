@@ -52,6 +52,13 @@ bool is_disk_nearly_full(int file) {
 
 }  // namespace
 
+bool is_unshared_file(const std::filesystem::path& path) {
+  const auto file = open_file(path, O_WRONLY | O_NOFOLLOW | O_NONBLOCK, 0);
+  struct stat status {};
+  return file && ::fstat(file->get(), &status) == 0 && status.st_nlink == 1 &&
+         wait_until_only_descriptor(file->get());
+}
+
 // A running step uses every member, also `thread_` itself.
 FileRemover::~FileRemover() {
   if (thread_) thread_->stop_now();

@@ -20,6 +20,9 @@
 
 namespace bellwether::storage {
 
+// Returns true if the file has only this name and is not open, so that no program would notice a change.
+bool is_unshared_file(const std::filesystem::path& path);
+
 class FileRemover {
  public:
   ~FileRemover();

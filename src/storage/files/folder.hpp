@@ -31,6 +31,9 @@ class Folder {
   virtual Result<void> remove(const std::string& file) = 0;
   virtual Result<void> sync() = 0;
 
+  // Returns true if the file surely has no other name, and no program has it open.
+  virtual bool is_unshared(const std::string& /*file*/) { return false; }
+
   // That may still be taken by new files; none: not known.
   virtual std::optional<std::uint64_t> free_bytes() const = 0;
 };

@@ -146,13 +146,29 @@ Result<void> PosixDisk::reserve(std::uint64_t bytes) {
 // cheaper than anything else that was tried. docs/internals/decisions.md has the figures.
 Result<void> PosixDisk::write_zeros(std::uint64_t position, std::uint64_t bytes) {
   if (is_sparse_) return {};
+  return fill_with_zeros(position, bytes).and_then([this] { return sync(); });
+}
+
+// The file system only marks the blocks as unwritten (fallocate(2)). It gets no block that also holds records.
+Result<void> PosixDisk::clear_from(std::uint64_t position) {
+  constexpr std::uint64_t block_bytes_max = std::uint64_t{64} * 1024;
+  const std::uint64_t aligned = std::min(size_, (position / block_bytes_max + 1) * block_bytes_max);
+  if (auto filled = fill_with_zeros(position, aligned - position); !filled || aligned == size_) return filled;
+  if (::fallocate(file_.get(), FALLOC_FL_ZERO_RANGE, static_cast<off_t>(aligned), static_cast<off_t>(size_ - aligned)) == 0)
+    return {};
+  if (errno == EIO) return system_failure("write", name_);
+  // Some file systems lack this mode, such as tmpfs.
+  return fill_with_zeros(aligned, size_ - aligned);
+}
+
+Result<void> PosixDisk::fill_with_zeros(std::uint64_t position, std::uint64_t bytes) {
   // Linux caches a large write in one large folio, and each later append and sync walks over all blocks of its folio.
   static constexpr std::array<std::byte, std::size_t{32} * 1024> zeros{};
   for (std::uint64_t done = 0; done < bytes; done += zeros.size()) {
     const Piece piece = Piece(zeros).first(std::min<std::size_t>(zeros.size(), bytes - done));
     if (auto written = write(position + done, {&piece, 1}); !written) return written;
   }
-  return sync();
+  return {};
 }
 
 Result<void> PosixDisk::sync() {

@@ -25,6 +25,7 @@ class PosixDisk final : public Disk {
   Result<void> write(std::uint64_t position, std::span<const Piece> pieces) override;
   Result<void> reserve(std::uint64_t bytes) override;
   Result<void> write_zeros(std::uint64_t position, std::uint64_t bytes) override;
+  Result<void> clear_from(std::uint64_t position) override;
   Result<void> sync() override;
   Result<void> write_back() override;
   void drop_cached() override;
@@ -35,6 +36,7 @@ class PosixDisk final : public Disk {
   PosixDisk(std::string name, FileHandle file, std::uint64_t size)
       : name_(std::move(name)), file_(std::move(file)), size_(size) {}
   static Result<std::unique_ptr<PosixDisk>> open_with(const std::filesystem::path& path, int flags);
+  Result<void> fill_with_zeros(std::uint64_t position, std::uint64_t bytes);
 
   std::string name_;
   FileHandle file_;

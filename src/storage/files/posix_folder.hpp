@@ -27,6 +27,7 @@ class PosixFolder final : public Folder {
   Result<void> rename(const std::string& from, const std::string& to) override;
   Result<void> remove(const std::string& file) override;
   Result<void> sync() override;
+  bool is_unshared(const std::string& file) override { return is_unshared_file(path_ / file); }
   std::optional<std::uint64_t> free_bytes() const override;
 
  private:

@@ -42,7 +42,7 @@ std::uint64_t random_bits() {
 std::array<std::byte, segment_header_bytes> encode_segment_header(const SegmentHeader& header) {
   std::array<std::byte, segment_header_bytes> bytes{};
   std::memcpy(bytes.data(), segment_magic.data(), segment_magic.size());
-  store_little_endian(bytes.data() + 8, log_version);
+  store_little_endian(bytes.data() + 8, header.is_reused ? log_version_reused : log_version);
   store_little_endian(bytes.data() + 12, header.birth_s);
   store_little_endian(bytes.data() + 16, static_cast<std::uint64_t>(header.log));
   store_little_endian(bytes.data() + 24, header.number);
@@ -62,17 +62,18 @@ Result<SegmentHeader> decode_segment_header(std::span<const std::byte> bytes) {
     return failure(std::errc::bad_message, "its first 64 bytes fail their check");
   }
   const auto version = load_little_endian<std::uint32_t>(bytes.data() + 8);
-  if (version < log_version_oldest || version > log_version) {
+  if (version < log_version_oldest || version > log_version_reused) {
     return failure(std::errc::not_supported,
                    "it has version " + std::to_string(version) + " and this program reads versions " +
-                       std::to_string(log_version_oldest) + " to " + std::to_string(log_version));
+                       std::to_string(log_version_oldest) + " to " + std::to_string(log_version_reused));
   }
   return SegmentHeader{.log = StorageId{load_little_endian<std::uint64_t>(bytes.data() + 16)},
                        .number = load_little_endian<std::uint64_t>(bytes.data() + 24),
                        .file = FileId{load_little_endian<std::uint64_t>(bytes.data() + 32)},
                        .start = load_little_endian<std::uint64_t>(bytes.data() + 40),
                        .bytes = load_little_endian<std::uint64_t>(bytes.data() + 48),
-                       .birth_s = load_little_endian<std::uint32_t>(bytes.data() + 12)};
+                       .birth_s = load_little_endian<std::uint32_t>(bytes.data() + 12),
+ .is_reused = version == log_version_reused};
 }
 
 std::array<std::byte, opening_bytes> encode_opening(const Opening& opening) {

@@ -32,6 +32,10 @@
 namespace bellwether::storage {
 
 constexpr std::uint32_t log_version = 6;
+// A segment in a reused file has this version. Only the first block of that file has been cleared.
+constexpr std::uint32_t log_version_reused = 7;
+static_assert(log_version < log_version_reused);
+constexpr std::size_t reused_cleared_bytes = 512;
 // Reads the same: without bases, damage (3), resets (4), the store (5) and named logs (6).
 constexpr std::uint32_t log_version_oldest = 2;
 constexpr std::size_t segment_header_bytes = 64;
@@ -51,6 +55,7 @@ struct SegmentHeader {
   std::uint64_t start = 0;
   std::uint64_t bytes = 0;
   std::uint32_t birth_s = 0;
+  bool is_reused = false;
 
   std::uint64_t records_start() const { return start + segment_header_bytes; }
   std::uint64_t limit() const { return start + bytes; }  // where the next segment starts

@@ -50,6 +50,16 @@ Result<OpenSegment> open_segment(Folder& folder, const SegmentHeader& header) {
   return OpenSegment{header, *std::move(disk)};
 }
 
+// A reused file may still have bytes of a dropped segment, and nothing else would clear them.
+Result<OpenSegment> open_spare(Folder& folder, const SegmentHeader& header, bool is_stale) {
+  auto spare = open_segment(folder, header);
+  if (!spare || !is_stale) return spare;
+  Disk& disk = *spare->disk;
+  if (auto cleared = disk.clear_from(segment_header_bytes).and_then([&disk] { return disk.sync(); }); !cleared)
+    return tl::unexpected(of_writing(std::move(cleared.error())));
+  return spare;
+}
+
 Result<std::vector<ListedSegment>> list_or_make_segments(Folder& folder, const LogOptions& options,
                                                          bool& is_new) {
   auto segments = list_segments(folder);
@@ -167,7 +177,7 @@ Result<OpenedLog> open_log(std::unique_ptr<Folder> folder, const LogOptions& opt
   if (!end) return tl::unexpected(of_writing(std::move(end.error())));
   std::optional<OpenSegment> spare;
   if (reading->spare) {
-    auto opened = open_segment(*folder, *reading->spare);
+    auto opened = open_spare(*folder, *reading->spare, reading->is_spare_stale);
     if (!opened) return tl::unexpected(std::move(opened.error()));
     spare = *std::move(opened);
   }

@@ -393,7 +393,7 @@ Result<void> Recovery::settle(std::size_t at, std::uint64_t position) {
   }
   if (rest->end_of_garbage > position) {
     reading_.torn_end = rest->end_of_garbage;
-    reading_.report.torn_bytes = reading_.torn_end - position;
+    reading_.report.torn_bytes = std::max(rest->end_of_own, position) - position;
   }
   reading_.map->set_durable(position);
   return {};
@@ -408,12 +408,13 @@ Result<void> Recovery::check_spare(std::size_t at, std::uint64_t position) {
   if (!disk) return tl::unexpected(disk.error());
   const auto rest = examine_rest(**disk, spare, spare.records_start());
   if (!rest) return tl::unexpected(rest.error());
-  if (!has_begun || at + 2 < segments_.size() || rest->end_of_garbage > 0) {
+  if (!has_begun || at + 2 < segments_.size() || rest->end_of_own > 0) {
     return damaged(segments_[at].header, position,
                    "a record there is broken, and " + segment_name(spare.number) +
                        " was made after it; or that one, in which nothing should be yet, is what is damaged");
   }
   reading_.spare = spare;
+  reading_.is_spare_stale = rest->end_of_garbage > 0;
   return {};
 }
 
@@ -447,9 +448,16 @@ Result<void> settle_end(Folder& folder, Disk& disk, const LogReading& reading) {
   if (reading.full) {
     const auto full = folder.open(segment_name(reading.full->number));
     if (!full) return tl::unexpected(full.error());
+    // The ending may have reached the disk before the rest of the file was cleared.
+    if (reading.full->is_reused && reading.opening) {
+      if (auto cleared = (*full)->clear_from(reading.opening->previous_end - reading.full->start); !cleared) return cleared;
+    }
     if (auto synced = (*full)->sync(); !synced) return synced;
   }
-  if (reading.torn_end > reading.position) {
+  if (reading.segment.is_reused && reading.torn_end > reading.position) {
+    // The rest of a reused file is too large to be written at a start.
+    if (auto cleared = disk.clear_from(reading.position - reading.segment.start); !cleared) return cleared;
+  } else if (reading.torn_end > reading.position) {
     // Made zeros and not skipped: were it left there, a later record could end where a torn one begins and
     // bring it back.
     const std::vector<std::byte> zeros(

@@ -32,12 +32,14 @@ bellwether_test(storage_test
     samples.cpp
     segment_format_test.cpp
     segment_index_test.cpp
+    segment_pool_test.cpp
     segment_supply_test.cpp
     segmented_log_test.cpp
     segments_test.cpp
     sparse_read_test.cpp
     staged_file_test.cpp
     state_file_test.cpp
+    survey_test.cpp
     table_choice_test.cpp
     time_search_test.cpp
   DEPENDS memory_folder storage

@@ -40,6 +40,18 @@ class FileRemoval : public testing::Test {
   test::TemporaryDirectory directory;
 };
 
+TEST_F(FileRemoval, AFileIsSharedWhileItIsOpenOrHasAnotherName) {
+  const auto path = make_file("file", limits::mib);
+  auto reader = PosixDisk::open_to_read(path).value();
+  EXPECT_FALSE(is_unshared_file(path));
+  reader.reset();
+  EXPECT_TRUE(is_unshared_file(path));
+  std::filesystem::create_symlink(path, directory.path() / "symbolic");
+  EXPECT_FALSE(is_unshared_file(directory.path() / "symbolic"));
+  std::filesystem::create_hard_link(path, directory.path() / "hard");
+  EXPECT_FALSE(is_unshared_file(path));
+}
+
 TEST_F(FileRemoval, AFileStaysWholeForAReaderAndUnderAnotherName) {
   FileRemover remover;
   const auto reader = PosixDisk::open_to_read(make_file("read", limits::mib));

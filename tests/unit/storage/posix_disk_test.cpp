@@ -27,6 +27,16 @@ class PosixDiskTest : public testing::Test {
   std::unique_ptr<PosixDisk> disk = *PosixDisk::create(directory.path() / "file");
 };
 
+TEST_F(PosixDiskTest, ClearingKeepsTheSizeAndTheUnsyncedBytesBeforeThePosition) {
+  const std::string text(300'000, 'x');
+  const Piece piece = std::as_bytes(std::span(text));
+  for (const std::size_t position : {64U, 65'536U, 70'001U, 299'999U, 300'000U}) {
+    ASSERT_TRUE(disk->write(0, {&piece, 1}) && disk->clear_from(position) && disk->sync());
+    disk->drop_cached();
+    EXPECT_TRUE(read(0, 400'000) == text.substr(0, position) + std::string(text.size() - position, '\0')) << position;
+  }
+}
+
 TEST_F(PosixDiskTest, WritesMorePiecesThanOneSystemCallTakes) {
   std::vector<std::string> texts;
   std::string whole;

@@ -57,7 +57,7 @@ TEST(SegmentFormat, AHeaderOfTheVersionBeforeIsRead) {
   bytes[8] = std::byte{log_version_oldest};
   store_little_endian(bytes.data() + 56, Checksum::of(std::span(bytes).first(56), 0));
   EXPECT_TRUE(decode_segment_header(bytes));
-  bytes[8] = std::byte{log_version + 1};
+  bytes[8] = std::byte{log_version_reused + 1};
   store_little_endian(bytes.data() + 56, Checksum::of(std::span(bytes).first(56), 0));
   const auto refused = decode_segment_header(bytes);
   ASSERT_FALSE(refused);

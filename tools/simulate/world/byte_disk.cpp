@@ -45,6 +45,8 @@ ByteDisk::ByteDisk(std::uint64_t seed, std::uint64_t segment_bytes, NodeId self)
       .small_records = segment_bytes / 8, .one_step = segment_bytes / 4, .begun = segment_bytes / 4};
   if (random_.chance(0.5)) options_.retention.bytes = segment_bytes;  // keeps a checkpoint of each segment
   options_.retention.replay_bytes = 0;
+  options_.reuses_segments = seed % 2 == 1;
+  if (options_.reuses_segments) jobs_.keep_log_busy();
   options_.self = self;
   options_.has_others = true;
   options_.draw_id = [this] { return random_.next(); };

@@ -33,6 +33,7 @@ class WatchedFolder final : public storage::Folder {
   }
   Result<void> remove(const std::string& file) override { return inner_->remove(file); }
   Result<void> sync() override { return inner_->sync(); }
+  bool is_unshared(const std::string& file) override { return inner_->is_unshared(file); }
 
  private:
   const std::unique_ptr<Folder> inner_;
