@@ -33,6 +33,28 @@ OPERATORS_FILES = ("data/log", "restored/log", "backup/log", "bellwether-data/80
                    "cluster.secret", "backup.key", "admin.token")
 OWN_NETWORK = ["unshare", "--net", *(["--map-root-user"] if os.geteuid() else []),
                "sh", "-c", 'PATH=$PATH:/usr/sbin ip link set lo up && exec "$@"', "sh"]
+# Without the first two flags, Debian's Prometheus would use the system's configuration and data.
+RUN_PROMETHEUS = f"""cp '{TOP}/deploy/prometheus-alerts.yml' .
+sed -i s/15s/1s/g prometheus.yml
+prometheus --config.file prometheus.yml --storage.tsdb.path tsdb --web.listen-address 127.0.0.1:18004 2>tsdb.log &
+QUERY='count(bellwether_reader_behind_messages == 2 and on (instance) bellwether:member)'
+until curl -s 127.0.0.1:18004/api/v1/query --data-urlencode "query=$QUERY" | grep '"3"]'; do kill -0 $!; sleep 0.5; done
+kill $!
+"""
+START_ETCD_AND_A_NODE = """OLD=127.0.0.1:18002
+etcd --listen-client-urls http://$OLD --advertise-client-urls http://$OLD --listen-peer-urls http://127.0.0.1:18003 \\
+  --initial-advertise-peer-urls http://127.0.0.1:18003 --initial-cluster default=http://127.0.0.1:18003 2>etcd.log &
+read -r _ NEW < <(exec bellwether-node --dev --myport 0 2>demo.log)
+curl -fs --retry 9 --retry-all-errors $OLD/health
+for value in 1 2 3; do etcdctl --endpoints $OLD put app/limit $value; done
+printf 'a\\0\\377' | etcdctl --endpoints $OLD put /binary
+"""
+WRITE_AFTER_A_RESTORE = """bellwetherctl backup imported --clusterip $NEW
+bellwetherctl restore imported --data-dir raised
+bellwether-node --myport 18001 --clusterip 127.0.0.1:18001 --data-dir raised 2>raised.log &
+curl -fs --retry 9 --retry-all-errors 127.0.0.1:18001/readyz
+etcdctl --endpoints 127.0.0.1:18001 put app/limit 5 -w json
+"""
 
 
 class Step(NamedTuple):
@@ -40,8 +62,11 @@ class Step(NamedTuple):
     output: str
 
 
-def steps_of(page: str) -> list[Step]:
-    blocks = re.findall(r"^```sh\n(.+?)^```\n(?:```text\n(.+?)^```)?", (TOP / page).read_text(), re.M | re.S)
+def steps_of(page: str, section: str = "") -> list[Step]:
+    text = (TOP / page).read_text()
+    if section:
+        text = text.split(f"\n## {section}\n")[1].split("\n## ")[0]
+    blocks = re.findall(r"^```sh\n(.+?)^```\n(?:```text\n(.+?)^```)?", text, re.M | re.S)
     return [Step(*block) for block in blocks]
 
 
@@ -125,8 +150,26 @@ class Manual(unittest.TestCase):
     def test_dashboard(self) -> None:
         self.check_page("dashboard")
 
+    def check_with_bucket(self, steps: list[Step]) -> None:
+        # The bucket's server would be out of reach from a network namespace.
+        with s3_server.garage() as server, mock.patch(f"{__name__}.has_own_network", lambda: False):
+            exports = "".join(f"export {name}={value}\n" for name, value in server.environment.items())
+            self.check([Step(f"{exports}BUCKET={server.url}\n", ""), *steps], self.path)
+
+    @s3_server.needs_s3_server
+    @unittest.skipUnless(shutil.which("prometheus"), "Prometheus is not installed (Debian: prometheus)")
     def test_production(self) -> None:
-        self.check_page("production")
+        """With the page's file, a real Prometheus has to load the rules, and to see the group's lag at every node."""
+        *setup, checks, drill = steps_of("docs/production.md")
+        self.check_with_bucket([*setup, Step(RUN_PROMETHEUS, ""), checks, drill])
+
+    @unittest.skipUnless(shutil.which("etcd"), "etcd is not installed (Debian: etcd-server)")
+    def test_migration_from_etcd(self) -> None:
+        copy, verify = steps_of("docs/migration.md", "From etcd")
+        late_write = Step("etcdctl --endpoints $OLD put app/limit 4\n" + verify.commands, "< 4\n---\n> 3")
+        read = Step("etcdctl --endpoints $NEW get app/limit -w json\n", '…"mod_revision":2,"version":1,…')
+        steps = [Step(START_ETCD_AND_A_NODE, ""), copy, verify, late_write, read, Step(WRITE_AFTER_A_RESTORE, "")]
+        self.assertRegex(self.check(steps, self.path)[len(steps) - 1], r'"revision":\d{13}')
 
     @unittest.skipUnless(shutil.which("pytest-3"), "tools/setup --tests brings pytest")
     def test_testing_applications(self) -> None:
@@ -134,10 +177,7 @@ class Manual(unittest.TestCase):
 
     @s3_server.needs_s3_server
     def test_backup(self) -> None:
-        # The bucket's server would be out of reach from a network namespace.
-        with s3_server.garage() as server, mock.patch(f"{__name__}.has_own_network", lambda: False):
-            exports = "".join(f"export {name}={value}\n" for name, value in server.environment.items())
-            self.check([Step(exports, ""), *steps_of("docs/backup.md")], self.path)
+        self.check_with_bucket(steps_of("docs/backup.md"))
 
     @with_apache_kafka
     def test_stream_processing(self) -> None:
