@@ -1,5 +1,6 @@
 # Alerts for Prometheus: rule_files: [prometheus-alerts.yml]. The job's name is that of docs/monitoring.md.
 # The label `problem` is the kind under which bellwetherctl doctor lists the same condition.
+# The label `log` is a topic, and `reader` is a consumer group (docs/older-names.md).
 groups:
   - name: bellwether
     rules:
@@ -25,7 +26,7 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "Bellwether's node {{ $labels.instance }} does not answer"
+          summary: "The Bellwether node {{ $labels.instance }} does not respond"
           description: "The cluster works only while a majority runs. Start the node again; bellwetherctl doctor says what else helps."
       # The alert goes on when the last node dies, or when service discovery drops it.
       - alert: BellwetherNoLeader
@@ -50,8 +51,8 @@ groups:
         for: 1m
         labels: {severity: warning, problem: no-leader}
         annotations:
-          summary: "{{ $labels.instance }} has known no leader for a minute"
-          description: "It may be cut off from the others; its status says whom it does not reach."
+          summary: "{{ $labels.instance }} has had no leader for a minute"
+          description: "It may be cut off from the others; bellwetherctl status at that node lists the members that it cannot reach."
       # Each node that has restarted may have handed the leadership over and got it back.
       - alert: BellwetherLeaderChangesOften
         expr: >
@@ -61,7 +62,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The leader changed {{ $value | humanize }} times in ten minutes, as {{ $labels.instance }} saw it"
-          description: "Slow disks and overloaded machines do that: compare bellwether_log_sync_seconds with the heartbeat."
+          description: "The usual causes are slow disks and overloaded machines. Compare bellwether_log_sync_seconds with the heartbeat interval."
       - alert: BellwetherMemberSilent
         expr: >
           min by (job, member) (bellwether_member_reachable) == 0
@@ -70,7 +71,7 @@ groups:
         labels: {severity: warning, problem: member-down}
         annotations:
           summary: "Member {{ $labels.member }} is unreachable for at least one other member"
-          description: "It is down, or a link to it is."
+          description: "The member is down, or a network link to it has failed."
       - alert: BellwetherDiskFull
         expr: >
           (bellwether_disk_room or (last_over_time(bellwether_disk_room[1h]) and on (job, instance) up == 0)) == 0
@@ -78,7 +79,7 @@ groups:
         labels: {severity: critical, problem: disk-full}
         annotations:
           summary: "{{ $labels.instance }} has no free disk space for messages"
-          description: "Keys and locks go on. bellwetherctl doctor says what takes the space."
+          description: "Keys and locks still work. bellwetherctl doctor says what takes the space."
       - alert: BellwetherDiskFilling
         expr: >
           (bellwether:member and on (job, subject) bellwether:problem{kind="disk-filling"})
@@ -97,7 +98,7 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "The disk of {{ $labels.instance }} will be full within four hours, and {{ $labels.log }} grows fastest"
+          summary: "The disk of {{ $labels.instance }} will be full within four hours, and topic {{ $labels.log }} grows fastest"
           description: "bellwetherctl topics shows the sizes. Enlarge the disk, or stop the producers. A retention by size deletes the oldest messages."
       - alert: BellwetherLimitNear
         expr: >
@@ -119,7 +120,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} needs {{ $value | humanizeDuration }} to make a write durable"
-          description: "Messages are acknowledged that much later, if a majority's disks are as slow."
+          description: "If a majority of the disks is this slow, every write waits that long."
       - alert: BellwetherMemberBehind
         expr: bellwether:problem{kind="member-behind"}
         for: 5m
@@ -174,7 +175,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} keeps answering {{ $labels.reason }}"
+          summary: "{{ $labels.instance }} keeps failing requests with the error {{ $labels.reason }}"
           description: "docs/internals/protocol.md says what each error means and what helps."
       - alert: BellwetherEndsSoon
         expr: bellwether:problem{kind="expiry"}
