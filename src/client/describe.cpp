@@ -38,7 +38,7 @@ std::string describe(const ErrorAnswer& answer) {
 }
 
 std::string describe_refusal(const std::string& address, const ErrorAnswer& answer) {
-  return address + " answers " + std::string(to_string(answer.code)) + ": " + describe(answer);
+  return address + " returned the error " + std::string(to_string(answer.code)) + ": " + describe(answer);
 }
 
 tl::unexpected<Error> refusal(const std::string& address, const ErrorAnswer& answer) {

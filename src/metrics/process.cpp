@@ -66,10 +66,10 @@ void add_process(Exposition& exposition) {
                      (stat->user_ticks + stat->system_ticks) / ticks_per_second);
   exposition.gauge("process_resident_memory_bytes", "Memory that this process has in RAM.",
                    stat->resident_pages * page_bytes);
-  exposition.gauge("process_virtual_memory_bytes", "Memory that this process has addresses for.",
+  exposition.gauge("process_virtual_memory_bytes", "Virtual memory size of this process.",
                    stat->virtual_bytes);
   exposition.gauge("process_threads", "Threads of this process.", stat->threads);
-  exposition.gauge("process_start_time_seconds", "When this process began, since 1970.",
+  exposition.gauge("process_start_time_seconds", "Start time of this process, in Unix time.",
                    start_seconds(stat->started_ticks / ticks_per_second));
 }
 

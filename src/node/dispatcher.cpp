@@ -223,7 +223,7 @@ void Dispatcher::take(const Asker& asker, const ChangeLogRequest& request) {
     const auto& grant = asker.connection->standing().grant;
     const std::string what = service::audit_of(request, response);
     if (!what.empty() && !is_void && (grant || !request.is_forwarded))
-      log::info(service::audit_line(grant ? &*grant : nullptr, asker.connection->remote(), "packets", what));
+      log::info(service::audit_line(grant ? &*grant : nullptr, asker.connection->remote(), "native", what));
     answer(asker, response ? Packet(*response) : Packet(response.error()));
   };
   // The service finds the empty ranges of a trim (TX22).

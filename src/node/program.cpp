@@ -197,7 +197,7 @@ void Program::tell_connections(metrics::Exposition& exposition) const {
   exposition.gauge("bellwether_connections", "Open connections to this node.",
                    static_cast<double>(listener_->connections()));
   exposition.counter("bellwether_connections_accepted_total",
-                     "Connections that came in, those included that were turned away.",
+                     "Incoming connections, including rejected ones.",
                      static_cast<double>(listener_->accepted()));
   exposition.gauge("bellwether_clients_bytes",
                    "Held for clients: requests in flight, unsent responses and read buffers.",

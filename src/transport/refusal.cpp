@@ -135,8 +135,8 @@ std::string peek_kafka_client_id(Stream& stream) {
 
 std::string describe_client(const asio::ip::address& address, Speech speech, std::string_view client_id) {
   // The names are in the order of Speech.
-  constexpr std::array protocols = {"packets", "HTTP", "gRPC", "syslog",
-                                    "Kafka",   "DNS",  "TLS",  "unknown protocol"};
+  constexpr std::array protocols = {"native", "HTTP", "gRPC", "syslog",
+                                    "Kafka",  "DNS",  "TLS",  "unknown protocol"};
   return address.to_string() + " (" + protocols.at(static_cast<std::size_t>(speech)) +
          (client_id.empty() ? "" : " client " + access::as_name(client_id)) + ")";
 }

@@ -81,7 +81,7 @@ class Audit(SecuredCluster):
         kafka.ask(admin.DELETE_RECORDS, 2, topics=[{"name": "jobs", "parts": [{"index": 0, "before": 1}]}])
         self.leader.ask({"type": "change-log", "action": "set", "log": "jobs", "parts": 2, "forwarded": True})
         kafka.ask(admin.DELETE_TOPICS, 5, names=["jobs"])
-        self.assert_logged(self.leader, "test", "packets", "changed the topic jobs: partitions=2")
+        self.assert_logged(self.leader, "test", "native", "changed the topic jobs: partitions=2")
         self.assert_logged(self.leader, "tool", "Kafka", "created the topic jobs: partitions=1",
                            "set offsets of the group g: jobs/0 to 1", "set offsets of the group g: jobs/0 from 3 to 0",
                            "deleted offsets of the group g: jobs/0", "deleted the group g",

@@ -77,7 +77,7 @@ class Watch(SharedClusterTest):
         second = self.cluster.wait_for_leader()
         screen.sees(f"member {second.id} leads, at {second.address}")
         screen.sees("no, for")
-        screen.sees(f"member {second.id} leads, ballot round")  # among what has changed
+        screen.sees(f"member {second.id} leads, election round")  # among what has changed
         widths = [len(line.rstrip("\r")) for line in screen.frame().split("\n")]
         self.assertLessEqual(max(widths), COLUMNS)
         screen.press(b"q")
@@ -120,7 +120,7 @@ class Watch(SharedClusterTest):
             if flags:
                 self.assertEqual(self.leader.id, json.loads(lines[2])["leader"]["id"])
             else:
-                self.assertRegex(lines[2], rf"^\d\d:\d\d:\d\d  member {self.leader.id} leads, ballot round \d+; 3 of 3 members "
+                self.assertRegex(lines[2], rf"^\d\d:\d\d:\d\d  member {self.leader.id} leads, election round \d+; 3 of 3 members "
                                            rf"answer; {self.begin} messages, 0 messages/s\n$")
                 self.assertNotIn("\x1b", "".join(lines))
 

@@ -158,7 +158,7 @@ http::Response answer_error(const ErrorAnswer& error, const service::GrantPtr& g
   if (error.code != ErrorCode::refused || !grant) return answer_error(error);
   if (error.hint.empty()) return refuse(403, "Permission denied");
   return refuse(403, "Permission denied: " + error.message + "; it has " +
-                         (grant->rights().empty() ? "no right" : grant->rights()));
+                         (grant->rights().empty() ? "no permissions" : grant->rights()));
 }
 
 }  // namespace bellwether::consul

@@ -214,7 +214,7 @@ std::string show_status(const StatusAnswer& status, const Viewer& viewer, const 
           role_name(status.role) + ") sees it\n";
   if (status.leader) {
     text += "member " + std::to_string(number(status.leader->id)) + " leads, at " + status.leader->address +
-            ", since ballot round " + std::to_string(status.ballot.round) + "\n";
+            ", since election round " + std::to_string(status.ballot.round) + "\n";
   } else {
     text += painted("there is no leader: " + client::describe_no_leader(status), red, viewer.has_colour) +
             "\nwrites are refused until one is elected, so that none is lost\n";

@@ -26,7 +26,7 @@ std::string clock_of(std::uint64_t now_ms) {  // of the person who looks
 
 std::string leader_in_words(const StatusAnswer& status) {
   if (!status.leader) return "there is no leader: " + client::describe_no_leader(status);
-  return "member " + std::to_string(number(status.leader->id)) + " leads, ballot round " +
+  return "member " + std::to_string(number(status.leader->id)) + " leads, election round " +
          std::to_string(status.ballot.round);
 }
 

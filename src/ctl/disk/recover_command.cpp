@@ -49,7 +49,7 @@ std::string what_is_there(const Survivor& survivor, const std::filesystem::path&
     return text + "a recovery of it was cut short: its log goes on as that of cluster " +
            survivor.reset.cluster + " already. This finishes it\n";
   }
-  text += "its log ends with entry " + std::to_string(end.index) + " of ballot round " +
+  text += "its log ends with entry " + std::to_string(end.index) + " of election round " +
           std::to_string(end.ballot.round) + "; it knows entries up to " + std::to_string(survivor.decided) +
           " as committed\n" + messages_line(survivor);
   if (!survivor.damage.empty()) text += "damage: " + survivor.damage + "; what it took is lost as well\n";

@@ -23,10 +23,10 @@ void add_role(metrics::Exposition& exposition, const StatusAnswer& status) {
   Samples samples;
   for (const auto& [role, name] : roles) samples.push_back({{{"role", name}}, value(status.role == role)});
   exposition.gauges("bellwether_role", "1 for this member's role, 0 for the other roles.", samples);
-  exposition.gauge("bellwether_leader_known", "1 while this member knows who leads.",
+  exposition.gauge("bellwether_leader_known", "1 while this member knows the leader.",
                    value(status.leader.has_value()));
   exposition.gauge("bellwether_ballot_round",
-                   "The greatest leader's ballot that this member knows: its round.",
+                   "The latest election round that this member knows, like Raft's term.",
                    value(status.ballot.round));
 }
 
@@ -46,21 +46,21 @@ void add_members(metrics::Exposition& exposition, const StatusAnswer& status) {
     if (member.lag) lags.push_back({labels, value(*member.lag)});
   }
   const std::uint64_t joining = status.members.size() - voters - learners;
-  exposition.gauges("bellwether_members", "Members, by what they are: joining ones catch up and vote then.",
+  exposition.gauges("bellwether_members", "Members of the cluster, by state: voter, learner or joining.",
                     {{{{"state", "voter"}}, value(voters)},
                      {{{"state", "learner"}}, value(learners)},
                      {{{"state", "joining"}}, value(joining)}});
   if (!reachable.empty()) {
-    exposition.gauges("bellwether_member_reachable", "1 for each other member that answers this one.",
+    exposition.gauges("bellwether_member_reachable", "1 for each other member that this member can reach.",
                       reachable);
   }
   if (!round_trips.empty()) {
     exposition.gauges("bellwether_member_round_trip_seconds",
-                      "How long each other member takes to answer a heartbeat of this one.", round_trips);
+                      "Round-trip time of a heartbeat to each other member.", round_trips);
   }
   if (!lags.empty()) {
     exposition.gauges("bellwether_replication_lag_entries",
-                      "Entries that each other member is behind; the leader alone knows.", lags);
+                      "Replication lag of each other member. Only the leader reports it.", lags);
   }
 }
 
@@ -76,28 +76,27 @@ bool has_room(const StatusAnswer& status) {
 void add_member(metrics::Exposition& exposition, const StatusAnswer& status, const Holdings& holdings) {
   add_role(exposition, status);
   add_members(exposition, status);
-  exposition.gauge("bellwether_log_decided_index", "The last entry that this member knows to be committed.",
+  exposition.gauge("bellwether_log_decided_index", "Index of the last committed entry of the replicated log.",
                    value(status.decided));
-  exposition.gauge("bellwether_log_first_offset", "The first message that this member still has.",
+  exposition.gauge("bellwether_log_first_offset", "Oldest retained offset of the built-in topic messages.",
                    value(status.first_offset));
-  exposition.gauge("bellwether_log_next_offset",
-                   "The offset that the next message gets, as this member knows it.",
+  exposition.gauge("bellwether_log_next_offset", "Next offset of the built-in topic messages.",
                    value(status.next_offset));
-  exposition.gauge("bellwether_log_bytes", "Size of the log that this member keeps.",
+  exposition.gauge("bellwether_log_bytes", "Size of the replicated log and its archive.",
                    value(holdings.log_bytes));
   exposition.gauge("bellwether_disk_room", "1 while this member's disk has space for messages.",
                    value(has_room(status)));
-  exposition.gauge("bellwether_unsynced_bytes", "Handed to the disk and not durable yet.",
+  exposition.gauge("bellwether_unsynced_bytes", "Bytes that are written but not yet synced.",
                    value(holdings.unsynced_bytes));
   exposition.gauge("bellwether_undecided_bytes", "Bytes of uncommitted entries in memory.",
                    value(holdings.undecided_bytes));
 }
 
 void add_store(metrics::Exposition& exposition, const state::Store& store, std::size_t watches) {
-  exposition.gauge("bellwether_store_keys", "Keys in the store.", value(store.key_count()));
-  exposition.gauge("bellwether_store_bytes", "What the store holds, as --store-bytes counts it.",
+  exposition.gauge("bellwether_store_keys", "Keys in the key-value store.", value(store.key_count()));
+  exposition.gauge("bellwether_store_bytes", "Size of the key-value store, as --store-bytes counts it.",
                    value(store.bytes()));
-  exposition.gauge("bellwether_store_revision", "The number of the store's last change.",
+  exposition.gauge("bellwether_store_revision", "Latest revision of the key-value store.",
                    value(store.revision()));
   exposition.gauge("bellwether_store_compacted_revision", "The oldest revision that can still be read.",
                    value(store.compacted()));

@@ -116,26 +116,27 @@ std::string Metrics::text() const {
 }
 
 void Metrics::add_counts(metrics::Exposition& exposition) const {
-  exposition.counter("bellwether_elections_started_total", "Elections that this node stood in.",
+  exposition.counter("bellwether_elections_started_total", "Elections in which this node was a candidate.",
                      as_double(elections_started_));
   exposition.counter("bellwether_elections_won_total", "Times that this node became leader.",
                      as_double(elections_won_));
-  exposition.counter(
-      "bellwether_leader_changes_total",
-      "Times that this node learned of another leader than the last one, the first one included.",
-      as_double(leader_changes_));
+  exposition.counter("bellwether_leader_changes_total",
+                     "Leader changes that this node has seen, including the first leader.",
+                     as_double(leader_changes_));
   exposition.counter("bellwether_appended_messages_total",
                      "Messages that were committed at this member since it was started.",
                      as_double(appended_messages_));
-  exposition.counter("bellwether_appended_bytes_total", "Bytes in the log of these messages' entries.",
-                     as_double(appended_bytes_));
-  exposition.histogram("bellwether_batch_messages", "Messages in one entry of the log.", batch_messages_);
-  exposition.histogram("bellwether_batch_bytes", "Bytes in the log of one entry with messages.",
+  exposition.counter("bellwether_appended_bytes_total",
+                     "Size of the appended messages in the replicated log.", as_double(appended_bytes_));
+  exposition.histogram("bellwether_batch_messages", "Messages per entry of the replicated log.",
+                       batch_messages_);
+  exposition.histogram("bellwether_batch_bytes", "Bytes per entry of the replicated log that has messages.",
                        batch_bytes_);
   exposition.histogram("bellwether_acknowledgement_seconds",
-                       "From an append request's arrival at this node, as leader, to its acknowledgement.",
+                       "Time from an append's arrival at the leader to its acknowledgement.",
                        acknowledgement_seconds_);
-  exposition.histogram("bellwether_log_sync_seconds", "Duration of an fdatasync of the log.", sync_seconds_);
+  exposition.histogram("bellwether_log_sync_seconds", "Duration of an fdatasync of the replicated log.",
+                       sync_seconds_);
   std::vector<metrics::Exposition::Sample> ended;
   for (std::size_t cause = 0; cause < transactions_ended_.size(); ++cause)
     ended.push_back({{{"cause", end_cause_names.at(cause)}}, as_double(transactions_ended_[cause])});
@@ -153,17 +154,14 @@ void Metrics::add_requests(metrics::Exposition& exposition) const {
     }
   }
   exposition.counters("bellwether_requests_refused_total",
-                      "Requests that were answered with an error, by its code; bad-packet is malformed.",
-                      refused);
-  exposition.counters("bellwether_grpc_calls_total", "Calls by gRPC that have ended, by method and code.",
+                      "Failed requests, by protocol and error code; bad-packet means malformed.", refused);
+  exposition.counters("bellwether_grpc_calls_total", "Completed gRPC calls, by method and code.",
                       samples_of(grpc_calls_, "method", "code"));
-  exposition.counters("bellwether_kafka_calls_total",
-                      "Calls in Kafka's protocol that have ended, by call and error.",
+  exposition.counters("bellwether_kafka_calls_total", "Completed Kafka requests, by call and error.",
                       samples_of(kafka_calls_, "call", "error"));
   exposition.gauge("bellwether_kafka_connections", "Open connections that speak Kafka's protocol.",
                    as_double(kafka_connections_begun_ - kafka_connections_ended_));
-  exposition.counter("bellwether_kafka_connections_total",
-                     "Connections that began to speak Kafka's protocol.",
+  exposition.counter("bellwether_kafka_connections_total", "Incoming Kafka connections.",
                      as_double(kafka_connections_begun_));
 }
 

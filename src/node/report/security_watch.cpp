@@ -179,8 +179,8 @@ void SecurityWatch::tell_metrics(metrics::Exposition& exposition) const {
     if (principal.secret) programs.insert(principal.name);
   std::vector<metrics::Exposition::Sample> in_use;
   for (const std::string& program : programs) in_use.push_back({{{"program", program}}, 1});
-  exposition.gauges("bellwether_program_in_use",
-                    "1 for each program that was logged in by a token within the last hour.", in_use);
+  exposition.gauges("bellwether_program_in_use", "1 for each token name that was used within the last hour.",
+                    in_use);
 }
 
 }  // namespace bellwether::node

@@ -108,8 +108,7 @@ void StepMeter::tell_metrics(metrics::Exposition& exposition) {
   if (const std::uint64_t steps = std::exchange(short_steps_, 0); steps > 0)
     step_seconds_.observe(in_seconds(std::exchange(short_steps_took_, {})) / static_cast<double>(steps),
                           steps);
-  exposition.histogram("bellwether_step_seconds",
-                       "Processor time of one step of the I/O thread, in which it serves nobody else.",
+  exposition.histogram("bellwether_step_seconds", "CPU time of one uninterrupted step of the I/O thread.",
                        step_seconds_);
   const std::vector<std::string>& names = StepName::all();
   times_.resize(names.size());
@@ -123,10 +122,10 @@ void StepMeter::tell_metrics(metrics::Exposition& exposition) {
     if (since_scrape > Duration::zero())
       recent.push_back({{{"step", names[number]}}, in_seconds(since_scrape)});
   }
-  exposition.gauges("bellwether_step_longest_seconds", "The longest step of each name; 0 if there was none.",
+  exposition.gauges("bellwether_step_longest_seconds", "The longest step for each kind of work, or 0.",
                     longest);
   exposition.gauges("bellwether_step_longest_recent_seconds",
-                    "The longest step of each name that came since the last scrape.", recent);
+                    "The longest step for each kind of work since the last scrape.", recent);
 }
 
 }  // namespace bellwether::node

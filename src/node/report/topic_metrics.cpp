@@ -132,7 +132,7 @@ std::string TopicCensus::text() const {
   exposition.gauges("bellwether_log_parts", "Partitions of each topic.", by_topic(&Topic::partitions));
   exposition.counters("bellwether_log_messages_total", "Messages appended to each topic since its creation.",
                       by_topic(&Topic::messages));
-  exposition.counters("bellwether_log_message_bytes_total", "Bytes of these messages, as they are stored.",
+  exposition.counters("bellwether_log_message_bytes_total", "Stored bytes appended to each topic.",
                       by_topic(&Topic::bytes));
   exposition.gauges("bellwether_log_kept_messages", "Messages of each topic that this member still has.",
                     by_topic(&Topic::kept_messages));

@@ -28,10 +28,10 @@ void Traces::hurry() {
 }
 
 void Traces::tell_metrics(metrics::Exposition& exposition) const {
-  exposition.counter("bellwether_spans_sent_total", "Spans that the collector of --traces has taken.",
+  exposition.counter("bellwether_spans_sent_total", "Spans that the collector has accepted.",
                      exporter_ ? static_cast<double>(exporter_->sent()) : 0);
   exposition.counter("bellwether_spans_dropped_total",
-                     "Spans that the collector did not take, or for which the queue was full.",
+                     "Spans that were dropped because the export failed or the queue was full.",
                      exporter_ ? static_cast<double>(exporter_->dropped()) : 0);
 }
 

@@ -57,7 +57,7 @@ TEST_F(Requests, ARefusalSaysWhoRefusedAndWhy) {
   cluster.add();
   const auto answer = ask(1, SnapshotRequest{});
   ASSERT_TRUE(answer && !*answer);
-  EXPECT_NE(answer->error().what.find(cluster.member(1).address() + " answers not-leader"),
+  EXPECT_NE(answer->error().what.find(cluster.member(1).address() + " returned the error not-leader"),
             std::string::npos);
 }
 

@@ -27,7 +27,7 @@ function item(stretch, before) {
   const gap = before && !before.leader ? `, after ${duration(stretch.from - before.from)} without a leader` : "";
   const words = stretch.leader
     ? [html("strong", {}, `member ${stretch.leader.id} leads`), length,
-      html("span", { class: "quiet" }, `, ballot round ${round}${priority > 0 ? `, priority ${priority}` : ""}${gap}`)]
+      html("span", { class: "quiet" }, `, election round ${round}${priority > 0 ? `, priority ${priority}` : ""}${gap}`)]
     : [html("strong", { class: "bad" }, "no leader"), " since then",
       html("span", { class: "quiet" }, `; the last ballot is round ${round}, of member ${id}`)];
   return html("li", {},
