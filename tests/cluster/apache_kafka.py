@@ -17,6 +17,7 @@ COPY_JARS = "org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-depende
 LOGGER = "org.slf4j:slf4j-simple:1.7.36"
 BROKER = (f"org.apache.kafka:kafka_2.13:{VERSION}", LOGGER)
 TOOLS = (f"org.apache.kafka:kafka-tools:{VERSION}", LOGGER)
+CONNECT = [f"org.apache.kafka:connect-{name}:4.3.1" for name in ("runtime", "file", "mirror")]
 POM = """<project>
   <modelVersion>4.0.0</modelVersion><groupId>tests</groupId><artifactId>kafka</artifactId><version>1</version>
   <dependencies>{}</dependencies>

@@ -1,36 +1,20 @@
 """Real S3 servers on loopback, each with the bucket `acme` and a static key."""
 import contextlib
-import fcntl
 import os
 import pathlib
 import re
 import secrets
-import shutil
 import subprocess
 import tempfile
 import unittest
 from collections.abc import Iterator
 
-from apache_kafka import CACHE
+from conda_forge import can_provide, program
 from harness import processes
 from harness.waiting import until
 
-PACKAGES = {"garage": "garage=2.2.0", "minio": "minio-server=2025.01.20.14.49.07"}
-needs_s3_server = unittest.skipUnless(shutil.which("micromamba") or all(map(shutil.which, PACKAGES)),
+needs_s3_server = unittest.skipUnless(can_provide("garage", "minio"),
                                       "neither garage and minio, nor micromamba to fetch them, are installed")
-
-
-def program(name: str) -> str:
-    if installed := shutil.which(name):
-        return installed
-    folder = CACHE / PACKAGES[name].replace("=", "-")
-    CACHE.mkdir(parents=True, exist_ok=True)
-    with open(CACHE / "micromamba.lock", "w") as lock:
-        fcntl.flock(lock, fcntl.LOCK_EX)
-        if not (folder / "bin" / name).exists():
-            subprocess.run(["micromamba", "create", "--quiet", "--yes", "--prefix", folder, "--channel", "conda-forge",
-                            PACKAGES[name]], check=True)
-    return str(folder / "bin" / name)
 
 
 class Server:

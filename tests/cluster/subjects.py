@@ -58,6 +58,7 @@ SUBJECTS = {
 
     "README.md": "manual",
     "docs": "manual",
+    "docs/outgrowing.md": "outgrowing",
     "deploy": "packaging kubernetes patroni metrics alerts",
     "examples": "examples start",
     "packaging": "packaging",

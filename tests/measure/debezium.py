@@ -8,9 +8,10 @@ import tempfile
 from typing import Any
 
 import postgres
+from apache_kafka import CONNECT
 from harness import processes
 from harness.waiting import until
-from transaction_programs import CONNECT, Connect
+from transaction_programs import Connect
 
 EXTRACT = "org.apache.kafka.connect.transforms.ExtractField$Value"
 

@@ -12,13 +12,13 @@ import urllib.request
 from collections.abc import Callable
 
 import apache_kafka
+from apache_kafka import CONNECT
 from client_drivers import DRIVERS, NPM, PIP, go_program, installed
 from confluent_kafka import OFFSET_BEGINNING, Consumer, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient, NewTopic
 from harness import processes
 from harness.waiting import until
 
-CONNECT = [f"org.apache.kafka:connect-{name}:4.3.1" for name in ("runtime", "file", "mirror")]
 FLINK = ["org.apache.flink:flink-connector-kafka:5.0.0-2.2",
          *(f"org.apache.flink:flink-{name}:2.2.1" for name in ("clients", "streaming-java", "connector-base"))]
 SPRING = ["org.springframework.kafka:spring-kafka:4.2.0"]
