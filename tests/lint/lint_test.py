@@ -79,6 +79,16 @@ class Lint(unittest.TestCase):
             self.assertEqual(status, done.returncode, done.stdout)
             self.assertIn(words, done.stdout)
 
+    def test_gives_workflows_to_actionlint_and_fails_if_the_pinned_version_cannot_be_fetched(self):
+        self.write(".github/workflows/build.yml", "")
+        self.write("deploy/alerts.yml", "")
+        self.assertIn("neither actionlint nor micromamba", self.lint().stdout)
+        for program, words in (("actionlint", "-oneline .github/workflows/build.yml\n"), ("micromamba", "actionlint=")):
+            self.install(program)
+            done = self.lint()
+            self.assertEqual(1, done.returncode, done.stdout)
+            self.assertIn(words, done.stdout)
+
     def test_starts_no_linter_for_files_that_the_list_names(self):
         self.write("tools/old.sh", "")
         self.exempt(*OWN_FILES, "tools/old.sh")
