@@ -7,7 +7,7 @@
 # whoever reaches it may do everything; docs/security.md says how to secure the cluster.
 name: bellwether
 
-# Kafka's clients on the host arrive from the gateway, and are told the published ports. Those in containers are told the names.
+# Clients on the host arrive from the gateway, and are told the published ports. Those in containers are told the names.
 networks:
   default:
     ipam:

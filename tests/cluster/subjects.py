@@ -59,7 +59,7 @@ SUBJECTS = {
     "README.md": "manual",
     "docs": "manual",
     "docs/outgrowing.md": "outgrowing",
-    "deploy": "packaging kubernetes patroni metrics alerts",
+    "deploy": "packaging image kubernetes patroni metrics alerts",
     "examples": "examples start",
     "packaging": "packaging",
     "tests/cluster/applications": "beliefs",
