@@ -1,4 +1,5 @@
-# Runs the tests for each push and pull request. For a tag it also makes the archives, and attaches them to a draft release.
+# Runs the tests for each push and pull request. For a tag vVERSION it also publishes the image, the archives and the Debian
+# packages, each for amd64 and arm64.
 name: build
 
 on: [push, pull_request]
@@ -24,21 +25,108 @@ jobs:
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: tools/test
 
-  archives:
-    if: github.ref_type == 'tag'
-    needs: test
+  version:
+    if: startsWith(github.ref, 'refs/tags/v')
     runs-on: ubuntu-latest
-    # The programs need the glibc that they were built with, or a newer one.
-    container: debian:12
-    permissions:
-      contents: write
     steps:
       - uses: actions/checkout@v4
-      - run: tools/setup
-      - run: apt-get install --yes --no-install-recommends ca-certificates crossbuild-essential-arm64 dpkg-dev gh nasm qemu-user
+      - name: Check that the tag names the version of the programs
+        run: |
+          version=$(sed -n 's/^#define BELLWETHER_VERSION_[A-Z]* //p' include/bellwether/version.hpp | paste -sd .)
+          [ "$GITHUB_REF_NAME" = "v$version" ] || { echo "::error::The tag has to be v$version, as in version.hpp."; exit 1; }
+
+  archives:
+    needs: version
+    runs-on: ubuntu-latest
+    container:
+      # The programs need the glibc that they were built with, or a newer one.
+      image: debian:12
+      # The test of the image creates namespaces and mounts file systems.
+      options: --init --privileged
+    steps:
+      # The programs name their commit only if they are built in a repository.
+      - run: apt-get update && apt-get install --yes --no-install-recommends ca-certificates git
+      - uses: actions/checkout@v4
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
+          init-shell: none
+      - run: tools/setup --all
       - run: tools/archive --arch amd64
       - run: tools/archive --arch arm64
       - run: packaging/try-archive build/archives/*.tar.gz
-      - run: gh release create "$GITHUB_REF_NAME" --repo "$GITHUB_REPOSITORY" --draft --title "$GITHUB_REF_NAME" --notes "" build/archives/*
+      - run: BELLWETHER_ARCHIVES=build/archives python3 tests/cluster/run.py --exactly Image
+      - uses: actions/upload-artifact@v7
+        with:
+          name: release-archives
+          path: build/archives
+          if-no-files-found: error
+
+  packages:
+    needs: version
+    strategy:
+      matrix:
+        runner: [ubuntu-24.04, ubuntu-24.04-arm]
+    runs-on: ${{ matrix.runner }}
+    container: debian:12
+    steps:
+      - run: apt-get update && apt-get install --yes --no-install-recommends ca-certificates dpkg-dev file git
+      - uses: actions/checkout@v4
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - run: tools/setup
+      - run: tools/package build/packages
+      - run: apt-get install --yes ./build/packages/*.deb
+      - run: tools/demo --bin /usr/bin --rounds 3 --interval 1
+      - uses: actions/upload-artifact@v7
+        with:
+          name: release-packages-${{ runner.arch }}
+          path: build/packages/*.deb
+          if-no-files-found: error
+
+  publish:
+    needs: [test, archives, packages]
+    runs-on: ubuntu-latest
+    permissions:
+      contents: write
+      packages: write
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/download-artifact@v8
+        with:
+          pattern: release-*
+          merge-multiple: true
+          path: build/downloads
+      # The image is assembled from the archives, so no compiler runs under emulation.
+      - uses: docker/setup-qemu-action@v4
+        with:
+          platforms: arm64
+      - uses: docker/setup-buildx-action@v4
+      - uses: docker/login-action@v4
+        with:
+          registry: ghcr.io
+          username: ${{ github.actor }}
+          password: ${{ github.token }}
+      # This action lowercases the name, and adds the tag `latest`.
+      - uses: docker/metadata-action@v6
+        id: image
+        with:
+          images: ghcr.io/${{ github.repository }}
+          tags: type=semver,pattern={{version}}
+      - uses: docker/build-push-action@v7
+        with:
+          context: build/downloads
+          file: deploy/Dockerfile
+          platforms: linux/amd64,linux/arm64
+          tags: ${{ steps.image.outputs.tags }}
+          labels: ${{ steps.image.outputs.labels }}
+          push: true
+      - name: Publish the release
+        working-directory: build/downloads
+        run: |
+          sha256sum -- *.deb *.tar.gz >SHA256SUMS
+          gh release create "$GITHUB_REF_NAME" --repo "$GITHUB_REPOSITORY" --verify-tag --title "$GITHUB_REF_NAME" \
+            --notes "The container image is $IMAGE. The Debian packages are for Debian 12." ./*
         env:
           GH_TOKEN: ${{ github.token }}
+          IMAGE: ${{ fromJSON(steps.image.outputs.json).tags[0] }}
