@@ -118,7 +118,7 @@ class Program {
   OwnData data_;
   std::optional<FileWatch> file_watch_;
   Reception reception_{metrics_};
-  ServiceReception service_{metrics_, own_names(options_), options_.datacenter};
+  ServiceReception service_{metrics_, own_names(options_), options_};
   std::unique_ptr<transport::Listener> listener_;
   std::unique_ptr<SecurityWatch> door_;
   std::unique_ptr<AccessFiles> access_files_;  // of a closed node

@@ -6,7 +6,8 @@ import urllib.request
 from case import ClusterTest
 from harness import processes
 from harness.waiting import until
-from small_kafka import Connection
+from port_forward import PortForward
+from small_kafka import METADATA, Connection
 from small_kafka_transactions import Transactor
 
 HTTP = urllib.request.build_opener(urllib.request.ProxyHandler({}))
@@ -52,6 +53,13 @@ class DevMode(ClusterTest):
         self.assertEqual([0] * 20, [node.wait(60) for node in nodes])
         self.assertEqual([], list(self.temporary.iterdir()))
         self.assertEqual(1, len(own.status()["members"]))
+
+    def test_kafka_clients_are_told_a_port_that_is_mapped_after_the_start(self) -> None:
+        mapped = self.enterContext(PortForward("127.0.0.1", address_of(self.start())))
+        HTTP.open(f"http://localhost:{mapped.port}/readyz").close()
+        with Connection(mapped.port) as kafka:
+            (broker,) = kafka.ask(METADATA, 12, topics=[])["brokers"]
+        self.assertEqual(("localhost", mapped.port), (broker["host"], broker["port"]))
 
     def test_admits_no_other_node(self) -> None:
         joiner = self.cluster.new_node().start("--clusterip", address_of(self.start()))

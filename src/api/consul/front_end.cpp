@@ -13,6 +13,7 @@
 #include "api/consul/reading.hpp"
 #include "api/consul/txn.hpp"
 #include "api/http/query_names.hpp"
+#include "service/client_addresses.hpp"
 #include "service/store_service.hpp"
 
 namespace bellwether::consul {
@@ -80,6 +81,11 @@ void run_txn(service::StoreService& service, const std::shared_ptr<const Txn>& t
       });
 }
 
+service::ShownAddresses addresses_for(service::Service& service, const http::Request& request) {
+  return service::client_addresses_of(service).shown_to(
+      {request.client, std::string(request.header("host"))});
+}
+
 }  // namespace
 
 bool FrontEnd::has(std::string_view path) const {
@@ -96,7 +102,7 @@ Subscription FrontEnd::answer(const http::Request& request, asio::any_io_executo
       reply_to(service_, http::query_value(target.query, "pretty").has_value(), std::move(on_response));
   if (auto refusal = refuse_not_built(request, target, service_.datacenter()))
     return done(*std::move(refusal)), nullptr;
-  if (auto known = answer_at_once(target.path)) {
+  if (auto known = answer_at_once(request, target.path)) {
     done(is_read(request.method) ? *std::move(known) : not_for("GET, HEAD"));
     return nullptr;
   }
@@ -127,9 +133,9 @@ void FrontEnd::reword(const http::Request&, http::Refusal& refusal) const {
 }
 
 // Returns the answer to a call that needs no store, or nullopt for any other call.
-std::optional<http::Response> FrontEnd::answer_at_once(std::string_view path) {
-  if (path == leader_path) return leader();
-  if (path == peers_path) return peers();
+std::optional<http::Response> FrontEnd::answer_at_once(const http::Request& request, std::string_view path) {
+  if (path == leader_path) return leader(request);
+  if (path == peers_path) return peers(request);
   if (path == self_path) return self();
   if (path == datacenters_path) return json_response("[" + json_string(service_.datacenter()) + "]");
   return std::nullopt;
@@ -198,18 +204,21 @@ void FrontEnd::answer_txn(const http::Request& request, Reply done) {
   read_body(service_.workers(), request, &Txn::read, std::move(go_on));
 }
 
-http::Response FrontEnd::leader() {
+http::Response FrontEnd::leader(const http::Request& request) {
   const Packet answer = service_.leader();
   const auto* known = std::get_if<LeaderAnswer>(&answer);
   const bool is_known = known != nullptr && known->leader;
-  return json_response("\"" + (is_known ? known->leader->address : std::string()) + "\"");
+  return json_response(
+      json_string(is_known ? addresses_for(service_, request).of(known->leader->address) : std::string()));
 }
 
-http::Response FrontEnd::peers() {
+// Bellwether's clients and the dashboard rely on this list having the order of the members in the status.
+http::Response FrontEnd::peers(const http::Request& request) {
   const Packet answer = service_.members();
+  const service::ShownAddresses shown = addresses_for(service_, request);
   JsonList addresses;
   if (const auto* members = std::get_if<MembersAnswer>(&answer)) {
-    for (const MemberStatus& member : members->members) addresses.add(json_string(member.address));
+    for (const MemberStatus& member : members->members) addresses.add(json_string(shown.of(member.address)));
   }
   return json_response(addresses.take());
 }

@@ -51,9 +51,9 @@ class FrontEnd : public http::FrontEnd {
   void put(const http::Request& request, const KvQuery& query, Reply done);
   void write(command::Operation operation, const http::Request& request, Reply done, SessionId session = {});
   void answer_txn(const http::Request& request, Reply done);
-  std::optional<http::Response> answer_at_once(std::string_view path);
-  http::Response leader();
-  http::Response peers();
+  std::optional<http::Response> answer_at_once(const http::Request& request, std::string_view path);
+  http::Response leader(const http::Request& request);
+  http::Response peers(const http::Request& request);
   http::Response self();
 
   service::Service& service_;

@@ -12,7 +12,9 @@
 #include "api/etcd/past.hpp"
 #include "api/etcd/range.hpp"
 #include "base/checksum.hpp"
+#include "service/client_addresses.hpp"
 #include "service/store_service.hpp"
+#include "service/topic_service.hpp"
 
 namespace bellwether::etcd {
 namespace {
@@ -63,13 +65,18 @@ void ClusterCalls::member_list(const Ptr<etcdserverpb::MemberListRequest>&, cons
     if (known == nullptr) return asker.fail(errors::no_leader);
     etcdserverpb::MemberListResponse response;
     fill_header(*response.mutable_header(), asker, store.revision);
+    const std::string scheme = asker.is_by_tls ? "https://" : "http://";
+    const service::ShownAddresses shown =
+        service::client_addresses_of(service_).shown_to(asker.reply->origin);
     for (const MemberStatus& one : known->members) {
       etcdserverpb::Member& member = *response.add_members();
-      const std::string url = (asker.is_by_tls ? "https://" : "http://") + one.address;
       member.set_id(number(one.id));
       member.set_name("node-" + std::to_string(number(one.id)));
-      member.add_peerurls(url);
-      member.add_clienturls(url);
+      member.add_peerurls(scheme + one.address);
+      member.add_clienturls(scheme + shown.of(one.address));
+      // AutoSync replaces a client's endpoints with this list, which therefore has to keep the one that works.
+      if (!shown.tunnel.empty() && one.id == service_.logs()->leadership().self)
+        member.add_clienturls(scheme + shown.tunnel);
       member.set_islearner(!one.vote);
     }
     asker.finish(response);

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/printable.hpp"
+#include "protocol/limits.hpp"
 
 namespace bellwether::etcd {
 namespace {
@@ -73,6 +74,7 @@ service::Requester JsonCall::requester() {
 
 void JsonCall::begin(grpc::Service& service, const http::Request& request) {
   if (request.header("grpc-metadata-hasleader") == "true") request_.metadata.add("hasleader", "true");
+  request_.metadata.add("host", request.header("host").substr(0, bellwether::limits::address_bytes_max));
   handler_ = service.open(*this);
   name_ = StepName::current();
   if (end_) return;  // it may not do this, whatever the body says

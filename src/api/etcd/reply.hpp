@@ -10,6 +10,7 @@
 
 #include "api/etcd/headers.hpp"
 #include "api/grpc/call.hpp"
+#include "service/client_addresses.hpp"
 #include "service/rights.hpp"
 #include "service/work_service.hpp"
 
@@ -44,6 +45,8 @@ class Reply {
 
   // See Answers::from_store().
   Stamp stamp;
+  // Only MemberList needs the origin, so other calls leave it empty.
+  service::ClientOrigin origin;
   // A call that waits for long keeps its state here, and is told when it is over.
   std::function<void()> on_drop;
 

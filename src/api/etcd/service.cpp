@@ -19,6 +19,7 @@
 #include "api/etcd/requests.hpp"
 #include "api/etcd/txn.hpp"
 #include "api/etcd/with_leader.hpp"
+#include "protocol/limits.hpp"
 
 namespace bellwether::etcd {
 namespace {
@@ -43,7 +44,13 @@ class Unary : public grpc::Handler {
       : asker_{std::make_shared<Reply>(call), std::move(grant), call.request().client.is_by_tls},
         workers_(workers),
         calls_(calls),
-        serve_(serve) {}
+        serve_(serve) {
+    if constexpr (std::is_same_v<Request, etcdserverpb::MemberListRequest>) {
+      const std::string_view host = call.request().metadata.find("host").value_or("");
+      asker_.reply->origin = {call.request().client.address,
+                              std::string(host.substr(0, bellwether::limits::address_bytes_max))};
+    }
+  }
   ~Unary() override { asker_.reply->drop(); }
 
   void on_message(std::string_view message) override {

@@ -49,8 +49,9 @@ void StreamCall::add_header(std::string_view name, std::string_view value) {
   } else if (name == "grpc-timeout") {
     timeout_ = read_timeout(value);
     has_bad_timeout_ = !timeout_;
-  } else if (!name.starts_with(':')) {
-    request_.metadata.add(name, value);
+  } else if (!name.starts_with(':') || name == ":authority") {
+    // :authority takes the place of HTTP/1.1's Host (RFC 9113, section 8.3.1).
+    request_.metadata.add(name == ":authority" ? "host" : name, value);
     count_input();
   }
 }

@@ -15,6 +15,7 @@
 #include "api/http/request_span.hpp"
 #include "base/wall_clock.hpp"
 #include "protocol/limits.hpp"
+#include "service/client_addresses.hpp"
 #include "transport/coroutine.hpp"
 #include "transport/discard.hpp"
 #include "transport/socket_options.hpp"
@@ -67,6 +68,10 @@ std::size_t bytes_to_admit(const Request& head, bool is_for_keys) {
   const auto* route = std::get_if<const Route*>(&resolved);
   const bool appends = route != nullptr && (*route)->right == access::Right::append;
   return appends ? bytes : 0;
+}
+
+void note_probe(service::Service& service, const std::string& ip, const Request& request) {
+  service::client_addresses_of(service).on_readiness_probe({ip, std::string(request.header("host"))});
 }
 
 }  // namespace
@@ -311,6 +316,7 @@ asio::awaitable<bool> Session::serve(Request request) {
     response = co_await (*later)(std::move(request), manner, *this);
     if (!ignored.empty()) response.headers.push_back({"Bellwether-Ignored", std::move(ignored)});
   } else {
+    if (own->path == "/readyz") note_probe(service_, client(), request);
     response = std::get<Route::AtOnce>(own->handler)(target_of(request), service_);
   }
   if (response.pieces) co_return co_await stream(std::move(response), manner);

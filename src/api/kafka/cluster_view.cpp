@@ -7,6 +7,7 @@
 #include <variant>
 
 #include "records/fields.hpp"
+#include "service/client_addresses.hpp"
 #include "service/topic_service.hpp"
 #include "transport/address.hpp"
 
@@ -75,6 +76,15 @@ bool is_broker(const MemberStatus& member, const service::TopicService::MemberSt
   return member.reachable || member.unreachable_ms < limits::silent_broker_ms;
 }
 
+// Only a node with --dev has a mapped address, and it is the only member.
+std::string broker_address(const RequestContext& context, const MemberStatus& member,
+                           const service::TopicService::MemberState& state) {
+  if (!context.client().is_inside && !state.outside_address.empty()) return state.outside_address;
+  const std::string mapped =
+      service::client_addresses_of(context.service()).mapped_address(context.client().host);
+  return mapped.empty() ? member.address : mapped;
+}
+
 }  // namespace
 
 Replicas Replicas::with_factor(std::size_t factor) const {
@@ -111,8 +121,7 @@ ClusterView view_of(const RequestContext& context, bool lists_absent_members) {
   view.leader_epoch = leadership.epoch;
   for (const MemberStatus& member : status.members) {
     const auto state = topics.state_of(member.id);
-    const bool is_outside = !context.client().is_inside && !state.outside_address.empty();
-    const auto address = transport::parse_address(is_outside ? state.outside_address : member.address);
+    const auto address = transport::parse_address(broker_address(context, member, state));
     if (!address || topics.is_of_older_release(member.id)) continue;
     Broker broker{static_cast<std::int32_t>(number(member.id)), address->host, address->port};
     if (!state.rack.empty()) broker.rack = state.rack;

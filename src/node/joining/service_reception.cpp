@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "node/options/host_names.hpp"
+#include "service/topic_service.hpp"
 
 namespace bellwether::node {
 
@@ -56,6 +57,15 @@ Subscription ServiceReception::when_member(std::function<void()> joined) {
   const auto kept = std::make_shared<std::function<void()>>(std::move(joined));
   waiting_.push_back(kept);
   return kept;
+}
+
+service::ShownAddresses ServiceReception::shown_to(const service::ClientOrigin& client) {
+  if (member_ == nullptr) return {};
+  const Packet listed = member_->members();
+  std::vector<PublishedAddresses::OfMember> all;
+  for (const MemberStatus& one : std::get<MembersAnswer>(listed).members)
+    all.push_back({one.address, member_->logs()->state_of(one.id).outside_address});
+  return addresses_.shown_to(client, all);
 }
 
 }  // namespace bellwether::node

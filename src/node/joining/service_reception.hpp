@@ -10,16 +10,21 @@
 #include <utility>
 #include <vector>
 
+#include "node/options/published_addresses.hpp"
 #include "node/report/log.hpp"
 #include "node/report/metrics.hpp"
+#include "service/client_addresses.hpp"
 #include "service/service.hpp"
 
 namespace bellwether::node {
 
-class ServiceReception : public service::Service {
+class ServiceReception : public service::Service, public service::ClientAddresses {
  public:
-  ServiceReception(Metrics& metrics, std::vector<std::string> own_names, std::string datacenter)
-      : metrics_(metrics), own_names_(std::move(own_names)), datacenter_(std::move(datacenter)) {}
+  ServiceReception(Metrics& metrics, std::vector<std::string> own_names, const Options& options)
+      : metrics_(metrics),
+        own_names_(std::move(own_names)),
+        datacenter_(options.datacenter),
+        addresses_(options) {}
 
   void hand_over_to(service::Service& member);
 
@@ -65,10 +70,17 @@ class ServiceReception : public service::Service {
   service::LogService* logs() override { return member_ == nullptr ? nullptr : member_->logs(); }
   Subscription when_member(std::function<void()> joined) override;
 
+  service::ShownAddresses shown_to(const service::ClientOrigin& client) override;
+  void on_readiness_probe(const service::ClientOrigin& client) override {
+    addresses_.on_readiness_probe(client);
+  }
+  std::string mapped_address(const std::string& ip) const override { return addresses_.mapped_address(ip); }
+
  private:
   Metrics& metrics_;
   const std::vector<std::string> own_names_;
   const std::string datacenter_;
+  PublishedAddresses addresses_;
   service::Service* member_ = nullptr;
   // The callers of when_member().
   std::vector<std::weak_ptr<std::function<void()>>> waiting_;

@@ -9,6 +9,7 @@
 #include "base/version.hpp"
 #include "node/options/bucket_flags.hpp"
 #include "node/options/dev_variable.hpp"
+#include "node/options/list_readers.hpp"
 #include "protocol/limits.hpp"
 #include "settings/credentials.hpp"
 #include "settings/plain_text.hpp"
@@ -56,22 +57,6 @@ settings::Reader into_closed(Raw& raw) {
   return {[&raw](std::string_view named) {
     if (auto taken = settings::into_path(raw.options.secret_file).take(named); !taken) return taken;
     return settings::into_keyring(raw.options.keyring).take(named);
-  }};
-}
-
-settings::Reader into_networks(std::vector<transport::Network>& to) {
-  return {[&to](std::string_view text) -> Result<void> {
-    return transport::Network::read(text).map(
-        [&to](const transport::Network& network) { to.push_back(network); });
-  }};
-}
-
-settings::Reader into_names(std::vector<std::string>& to) {
-  return {[&to](std::string_view text) -> Result<void> {
-    const auto address = settings::read_address(text, {"", settings::usual_port});
-    if (!address) return tl::unexpected(address.error());
-    to.push_back(address->host);
-    return {};
   }};
 }
 
@@ -148,12 +133,12 @@ void define_joining(std::vector<settings::Flag>& flags, Raw& raw) {
                    .reader = settings::into_address(raw.advertise)});
   flags.push_back({.names = "--advertise-outside",
                    .value = "HOST[:PORT]",
-                   .help = "the address for Kafka clients that cannot reach --advertise, such as a "
+                   .help = "the address for clients that cannot reach --advertise, such as a "
                            "container's published port",
                    .reader = settings::into_address(raw.options.advertise_outside)});
   flags.push_back({.names = "--inside",
                    .value = "NETWORK",
-                   .help = "Kafka clients in this network, such as 10.1.0.0/16, still get --advertise",
+                   .help = "clients in this network, such as 10.1.0.0/16, still get --advertise",
                    .reader = into_networks(raw.options.inside),
                    .may_repeat = true,
                    .needs = "--advertise-outside"});
@@ -400,8 +385,9 @@ settings::Command define(Raw& raw) {
       .name = "bellwether-node",
       .what = "A Bellwether server: speaks the Kafka, etcd, Consul, HTTP and syslog protocols on one port.",
       .footer =
-          "Every flag but --dev can come from the environment (BELLWETHER_MYPORT=8002) or the --config file\n"
-          "(myport = 8002); flags override the environment, which overrides the file.\n\n"
+          "Every flag can come from the environment (BELLWETHER_MYPORT=8002) or the --config file\n"
+          "(myport = 8002); flags override the environment, which overrides the file. --dev cannot\n"
+          "come from the file, and BELLWETHER_DEV is ignored at a node that has data or a cluster.\n\n"
           "  bellwether-node --makeMasterOnError                               first node, port 8001\n"
           "  bellwether-node --myport 8002 --clusterip 127.0.0.1:8001          join through any live member",
       .version = std::string("bellwether-node ") + version_with_commit(),
@@ -463,6 +449,9 @@ std::string advertised(const std::string& flag, const std::string& text, std::ui
 
 void derive_own_address(Raw& raw) {
   auto& options = raw.options;
+  // This suits a container whose port is published under the same number.
+  if (options.is_dev && settings::is_wildcard(options.bind) && raw.advertise.empty())
+    raw.advertise = "127.0.0.1";
   if (settings::is_wildcard(options.bind) && raw.advertise.empty()) {
     throw UsageError{"--bind " + options.bind +
                      " listens on every address: --advertise HOST has to say which one others use"};
@@ -534,6 +523,16 @@ void derive_dns(Options& options) {
     options.dns_from.push_back(*transport::Network::read(network));
 }
 
+std::filesystem::path usual_data_directory(std::uint16_t port) {
+  return std::filesystem::path("bellwether-data") / std::to_string(port);
+}
+
+// Returns the port as it was given, which may be 0.
+std::uint16_t given_port(const Raw& raw) {
+  if (raw.port || raw.bind.empty()) return raw.port.value_or(settings::usual_port);
+  return checked_address("--bind", raw.bind, {"", settings::usual_port}).port;
+}
+
 Options derive(Raw raw) {
   derive_dev(raw);
   derive_bound_address(raw);
@@ -560,9 +559,8 @@ Options derive(Raw raw) {
   }
   options.log_json = raw.log_format == "json";
   options.data_directory_is_given = !raw.data_dir.empty() || options.is_dev;
-  options.data_directory = raw.data_dir.empty()
-                               ? std::filesystem::path("bellwether-data") / std::to_string(options.port)
-                               : std::filesystem::path(raw.data_dir);
+  options.data_directory =
+      raw.data_dir.empty() ? usual_data_directory(options.port) : std::filesystem::path(raw.data_dir);
   return options;
 }
 
@@ -577,10 +575,10 @@ std::variant<Options, EarlyExit> parse_options(const std::vector<std::string>& a
   raw.options.warnings = std::move(outcome.warnings);
   if (const auto applied = raw.bucket.apply(environment, raw.options); !applied)
     throw UsageError{applied.error().what};
-  Options options = derive(std::move(raw));
-  if (const auto checked = check_dev_variable(environment, options); !checked)
-    throw UsageError{checked.error().what};
-  return options;
+  const auto usual_data = usual_data_directory(given_port(raw));
+  if (const auto applied = apply_dev_variable(environment, outcome.given, usual_data, raw.options); !applied)
+    throw UsageError{applied.error().what};
+  return derive(std::move(raw));
 } catch (const UsageError& error) {
   return EarlyExit{2, "bellwether-node: " + error.text + "; see --help\n"};
 }

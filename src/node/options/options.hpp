@@ -39,7 +39,7 @@ struct Options {
   bool make_master_on_error = false;
   std::string bind = "127.0.0.1";
   std::string advertise;  // HOST:PORT that others use
-  // Kafka's clients are told this address, if it is not empty, unless they connect from one of the `inside` networks.
+  // Clients outside are told this address, if it is not empty (docs/published-ports.md).
   std::string advertise_outside;
   std::string rack;
   std::vector<transport::Network> inside;

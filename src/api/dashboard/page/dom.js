@@ -40,8 +40,14 @@ export function patch(parent, ...children) {
   for (const child of old.slice(fresh.length)) child.remove();
 }
 
+// Behind published ports the browser reaches the members at other addresses than they advertise.
+let routes = new Map();
+export const setRoutes = (pairs) => { routes = new Map(pairs); };
+export const routeTo = (advertised) => routes.get(advertised) ?? advertised;
+
 // The address of a member as a link to its own page, where it looks like one.
-export function memberLink(address, words = address) {
+export function memberLink(advertised, words = advertised) {
+  const address = routeTo(advertised);
   const isAddress = /^([a-z0-9._-]+|\[[0-9a-f:.]+\]):[0-9]{1,5}$/i.test(address);
   return isAddress ? html("a", { href: `${location.protocol}//${address}/`, rel: "noreferrer" }, words) : html("span", {}, words);
 }

@@ -2,7 +2,7 @@
 // it; when it does not answer any more the page says so, and where the others are.
 import { ask, get, onLeader, pause, readMetrics } from "./ask.js";
 import { showBusiest } from "./busiest.js";
-import { byId, html, memberLink, patch, setText } from "./dom.js";
+import { byId, html, memberLink, patch, routeTo, setRoutes, setText } from "./dom.js";
 import { drawStrip, onElections } from "./history.js";
 import { askForToken, onWelcome } from "./login.js";
 import { loadPermissions } from "./permissions.js";
@@ -18,6 +18,8 @@ let last = null;         // the last status that was answered
 let answeredAt = null;   // when
 let isAnswering = true;
 let leader = undefined;
+// The routes were last asked for when the members were in this state.
+let routesSource = "";
 // Only the first page asks for all problems, so this list is empty in the other views.
 let problems = [];
 
@@ -86,7 +88,7 @@ function onSilence() {
   const others = last === null ? [] : last.members.filter((member) => member.id !== last.id);
   const list = byId("verdict-changes");
   if (list.childElementCount !== others.length || list.querySelector("a") === null) {
-    list.replaceChildren(...others.map((member) => html("li", {}, memberLink(member.address, `member ${member.id} at ${member.address}`))));
+    list.replaceChildren(...others.map((member) => html("li", {}, memberLink(member.address, `member ${member.id} at ${routeTo(member.address)}`))));
   }
 }
 
@@ -104,12 +106,23 @@ function onStranger(body) {
     help: [{ words: "", command: "bellwetherctl token NAME all --secret cluster.secret" }] });
 }
 
+// Both lists are in the order of the ids. A member learns another one's outside address when the two connect.
+async function learnRoutes({ members }) {
+  const source = members.map(({ address, reachable }) => `${address} ${reachable}`).join();
+  if (source === routesSource || members.some(({ address }) => address === location.host)) return;
+  const { body: peers } = await ask("/v1/status/peers").catch(() => ({}));
+  if (!Array.isArray(peers) || peers.length !== members.length) return;
+  setRoutes(members.map(({ address }, i) => [address, peers[i]]));
+  routesSource = source;
+}
+
 async function look() {
   try {
     const { status, body } = await ask("/v1/status");
     if (status === 401) return onStranger(body);
     onWelcome();
     if (status !== 200) return onRefusal(body);
+    await learnRoutes(body);
     onStatus(body);
     if (isOpen()) return;
     await loadPermissions();

@@ -1,5 +1,5 @@
 // The members as a picture, and as a table of the same.
-import { byId, html, memberLink, setText, svg } from "./dom.js";
+import { byId, html, memberLink, routeTo, setText, svg } from "./dom.js";
 import { count, duration, partOf, size, visible } from "./words.js";
 
 const bell = "M0-8a1.5 1.5 0 0 1 1.5 1.6C4.2-5.7 5.6-3.5 5.6-.6c0 3.1.9 4.5 2 5.6.3.3.1.8-.3.8H-7.3c-.4 0-.6-.5-.3-.8 1.1-1.1 2-2.5 2-5.6 0-2.9 1.4-5.1 4.1-5.8A1.5 1.5 0 0 1 0-8zM-2.2 6.7h4.4a2.2 2.2 0 0 1-4.4 0z";
@@ -121,8 +121,9 @@ export function fillTable(status, isStale) {
     row.className = member.leads ? "leads" : "";
     const isHere = member.id === status.id;
     const name = areNamed(status.members) && status.members.length > 1 ? `${visible(member.name)} ` : "";
-    if (cells.address.dataset.address !== name + member.address) {
-      cells.address.dataset.address = name + member.address;
+    const shown = `${name}${member.address} ${routeTo(member.address)}`;
+    if (cells.address.dataset.address !== shown) {
+      cells.address.dataset.address = shown;
       cells.address.replaceChildren(name, isHere ? `${member.address} (this one)` : memberLink(member.address), cells.version);
     }
     const priority = member.priority > 0 ? `, priority ${member.priority}` : "";

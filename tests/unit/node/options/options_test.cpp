@@ -43,12 +43,46 @@ class OptionsTest : public testing::Test {
       std::filesystem::temp_directory_path() / ("bellwether-options-" + std::to_string(::getpid()));
 };
 
-TEST_F(OptionsTest, TheDevVariableIsRefusedUnlessTheNodeLooksLikeARealMember) {
-  variables_["BELLWETHER_DEV"] = "true";
-  EXPECT_THAT(bad({"--myport", "7"}), HasSubstr("put --dev on the command line"));
-  EXPECT_THAT(good({"--data-dir", "data"}).warnings, testing::Contains(HasSubstr("has no effect")));
+TEST_F(OptionsTest, TheDevVariableConfiguresAContainer) {
+  variables_ = {{"BELLWETHER_DEV", "true"}, {"BELLWETHER_BIND", "0.0.0.0:7"}};
+  EXPECT_TRUE(good({}).is_dev);
+  EXPECT_EQ(good({}).advertise, "127.0.0.1:7");
+  variables_["BELLWETHER_DEV"] = "perhaps";
+  EXPECT_THAT(bad({}), HasSubstr("BELLWETHER_DEV: "));
   variables_["BELLWETHER_DEV"] = "false";
-  EXPECT_FALSE(good({}).is_dev);
+  EXPECT_FALSE(good({"--advertise", "owl"}).is_dev);
+}
+
+TEST_F(OptionsTest, TheDevVariableIsIgnoredIfTheNodeLooksLikeARealMember) {
+  const settings::Environment signs = {{"BELLWETHER_DATA_DIR", "data"},
+                                       {"BELLWETHER_CLUSTERIP", "owl"},
+                                       {"BELLWETHER_MAKEMASTERONERROR", "true"},
+                                       {"BELLWETHER_LEARNER", "true"},
+                                       {"BELLWETHER_REJOIN", "true"},
+                                       {"BELLWETHER_CONFIG", file_with("quiet\n")}};
+  for (const auto& sign : signs) {
+    variables_ = {{"BELLWETHER_DEV", "true"}, sign};
+    EXPECT_FALSE(good({}).is_dev) << sign.first;
+    EXPECT_THAT(good({}).warnings, testing::Contains(HasSubstr("BELLWETHER_DEV has no effect")));
+  }
+}
+
+TEST_F(OptionsTest, TheDevVariableIsIgnoredBesideTheDefaultDataDirectory) {
+  const auto before = std::filesystem::current_path();
+  std::filesystem::create_directories(file_ / "bellwether-data/7");
+  std::filesystem::current_path(file_);
+  variables_["BELLWETHER_DEV"] = "true";
+  EXPECT_FALSE(good({"--myport", "7"}).is_dev);
+  EXPECT_FALSE(good({"--bind", "127.0.0.1:7"}).is_dev);
+  EXPECT_TRUE(good({"--myport", "8"}).is_dev);
+  std::filesystem::current_path(before);
+  std::filesystem::remove_all(file_);
+}
+
+TEST_F(OptionsTest, AVariableTakesSeveralNetworksOrNames) {
+  variables_ = {{"BELLWETHER_DNS_FROM", "10.0.0.0/8, fc00::/7"}, {"BELLWETHER_NAME", "owl,lark"}};
+  EXPECT_EQ(good({}).dns_from.size(), 2u);
+  EXPECT_THAT(good({}).names, testing::ElementsAre("owl", "lark"));
 }
 
 TEST_F(OptionsTest, DefaultsAreThoseOfTheFirstNode) {
