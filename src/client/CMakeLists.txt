@@ -6,5 +6,5 @@ bellwether_layer(client
           http_call.cpp http_client.cpp http_connection.cpp key_lock.cpp keyed_group.cpp
           leader_finder.cpp line_cutter.cpp read_cursor.cpp
           member_connection.cpp members.cpp offset_commits.cpp outbox.cpp request.cpp rival_watch.cpp stdin_reader.cpp tail.cpp text_source.cpp
-          window.cpp
+          routes.cpp window.cpp
   DEPENDS client_attempts base protocol codec records transport)

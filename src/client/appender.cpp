@@ -10,6 +10,7 @@
 #include "base/wall_clock.hpp"
 #include "client/describe.hpp"
 #include "client/keyed_group.hpp"
+#include "client/routes.hpp"
 #include "client/verdict.hpp"
 #include "records/key_hash.hpp"
 #include "transport/coroutine.hpp"
@@ -180,10 +181,7 @@ asio::awaitable<void> Appender::check_cluster() {
     co_return fail(AppendFailure::Kind::refused,
                    leader_->address() + " sent an unexpected response to a status request");
   }
-  const bool is_known =
-      cluster_.empty() || cluster_ == status->cluster ||
-      std::find(status->former.begin(), status->former.end(), cluster_) != status->former.end();
-  if (!is_known) {
+  if (!cluster_.empty() && !is_of_cluster(*status, cluster_)) {
     co_return fail(AppendFailure::Kind::other_cluster, leader_->address() + " belongs to the cluster " +
                                                            status->cluster + ", and not to " + cluster_);
   }
@@ -385,6 +383,12 @@ void Appender::on_members(const MembersAnswer& answer) {
   std::vector<std::string> addresses;
   for (const MemberStatus& member : answer.members) addresses.push_back(member.address);
   members_.learn_all(addresses);
+  if (!is_advertised(leader_->address(), answer.members)) {
+    auto learn = [self = shared_from_this(), dialled = leader_->address(), listed = answer.members] {
+      return learn_routes(&self->members_, dialled, listed);
+    };
+    transport::start_coroutine(executor_, std::move(learn));
+  }
   if (events_.on_members) events_.on_members(addresses);
 }
 

@@ -7,6 +7,7 @@
 
 #include "base/printable.hpp"
 #include "client/attempts.hpp"
+#include "client/routes.hpp"
 #include "transport/backoff.hpp"
 #include "transport/coroutine.hpp"
 
@@ -27,13 +28,6 @@ constexpr milliseconds telling_attempt_min{200};
 
 Error cancelled_error() {
   return {std::make_error_code(std::errc::operation_canceled), "the call was cancelled"};
-}
-
-std::vector<std::string> addresses_in(const std::string& list) {
-  const auto json = nlohmann::json::parse(list, nullptr, false);
-  const auto is_text = [](const nlohmann::json& each) { return each.is_string(); };
-  if (!json.is_array() || !std::all_of(json.begin(), json.end(), is_text)) return {};
-  return json.get<std::vector<std::string>>();
 }
 
 HttpVerdict verdict_on_attempt(const Result<MemberResponse>& answer, bool is_sent, const HttpTerms& terms) {
@@ -218,7 +212,8 @@ asio::awaitable<Result<HttpAnswer>> HttpClient::prepare(Line& line, bool greets,
   const HttpCall question{.target = "/v1/status/peers"};
   Result<HttpAnswer> answer = co_await line.connection.ask(question, within);
   // A node that has not joined yet knows nobody.
-  const auto all = answer && answer->status == 200 ? addresses_in(answer->body) : std::vector<std::string>();
+  const auto all =
+      answer && answer->status == 200 ? addresses_of_peers(answer->body) : std::vector<std::string>();
   if (!all.empty() && !round_timeout_) members_.learn_all(all);
   co_return answer;
 }

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "client/describe.hpp"
+#include "client/routes.hpp"
 #include "transport/coroutine.hpp"
 
 namespace bellwether::client {
@@ -20,6 +21,9 @@ constexpr milliseconds answer_within{1000};
 constexpr transport::Backoff::Range election_range{milliseconds(10), milliseconds(100)};
 constexpr transport::Backoff::Range absence_range{milliseconds(20), milliseconds(1000)};
 constexpr int redirects_max = 3;  // within one round; members that point at each other get a pause between
+constexpr const char* tunnel_advice =
+    " (through a tunnel, forward the leader's port too and name it; published ports need "
+    "--advertise-outside)";
 
 }  // namespace
 
@@ -108,27 +112,63 @@ asio::awaitable<MemberConnection::Pointer> LeaderFinder::follow(std::string addr
       co_await ask_why(*member);
       co_return nullptr;
     }
-    const std::string leader = known->leader->address;
-    members_.learn_leader(leader);
-    if (leader == address) {
+    const std::string next = co_await next_address(*member, *known->leader);
+    if (next.empty()) co_return nullptr;
+    if (next == address) {
+      members_.learn_leader(address);
       ballot_ = known->ballot;
       co_return *member;
     }
-    why_ = leader + " is named as the leader, but does not confirm it";
-    address = leader;
+    members_.learn_leader(known->leader->address);
+    address = next;
   }
   co_return nullptr;
 }
 
-asio::awaitable<void> LeaderFinder::ask_why(MemberConnection::Pointer member) {
+// Returns the dialled address if this member is the leader, and an empty string if its hint is of no use. Behind a
+// published port or a tunnel, only the id tells whether the member is the leader that it names.
+asio::awaitable<std::string> LeaderFinder::next_address(MemberConnection::Pointer member, LeaderInfo leader) {
+  const std::string dialled = member->address();
+  if (leader.address == dialled && cluster_.empty()) co_return dialled;
+  const std::optional<StatusAnswer> status = co_await identify(member);
+  if (!status) co_return std::string();
+  if (status->id == leader.id) co_return dialled;
+  const std::string next = members_.route_to(leader.address);
+  why_ = next + " is named as the leader, but does not confirm it";
+  if (next == dialled || !is_advertised(dialled, status->members)) {
+    why_ = dialled + " is a follower, and the leader, member " + std::to_string(number(leader.id)) +
+           ", cannot be reached at " + next + tunnel_advice;
+  }
+  if (next == dialled) co_return std::string();
+  co_return next;
+}
+
+// Returns nullopt, and notes why, if the member does not respond or belongs to another cluster.
+asio::awaitable<std::optional<StatusAnswer>> LeaderFinder::identify(MemberConnection::Pointer member) {
+  const std::string dialled = member->address();
   Packet question = StatusRequest{};
-  Result<Packet> answer = co_await member->ask(std::move(question), answer_within);
-  why_ = "no leader yet";
-  if (!answer) co_return;
-  const auto* status = std::get_if<StatusAnswer>(&*answer);
-  if (status == nullptr) co_return;
+  const Result<Packet> answer = co_await member->ask(std::move(question), answer_within);
+  const auto* status = answer ? std::get_if<StatusAnswer>(&*answer) : nullptr;
+  if (status == nullptr) {
+    why_ = answer ? dialled + " is not a member yet" : answer.error().what;
+    co_return std::nullopt;
+  }
+  if (members_.is_seed(dialled)) {
+    if (!cluster_.empty() || !is_advertised(dialled, status->members)) cluster_ = status->cluster;
+  } else if (!cluster_.empty() && !is_of_cluster(*status, cluster_)) {
+    why_ = "from this machine " + dialled + " leads to another cluster" + tunnel_advice;
+    members_.doubt(dialled);
+    co_return std::nullopt;
+  }
+  co_await learn_routes(&members_, dialled, status->members);
+  co_return *status;
+}
+
+asio::awaitable<void> LeaderFinder::ask_why(MemberConnection::Pointer member) {
+  const std::optional<StatusAnswer> status = co_await identify(member);
+  if (!status) co_return;
   for (const MemberStatus& known : status->members) members_.learn(known.address);
-  why_ += ": " + describe_no_leader(*status);
+  why_ = "no leader yet: " + describe_no_leader(*status);
 }
 
 std::optional<Error> LeaderFinder::impatience(const Patience& patience) const {

@@ -55,6 +55,8 @@ class LeaderFinder {
  private:
   asio::awaitable<MemberConnection::Pointer> ask_round();
   asio::awaitable<MemberConnection::Pointer> follow(std::string address);
+  asio::awaitable<std::string> next_address(MemberConnection::Pointer member, LeaderInfo leader);
+  asio::awaitable<std::optional<StatusAnswer>> identify(MemberConnection::Pointer member);
   asio::awaitable<void> ask_why(MemberConnection::Pointer member);
   std::chrono::milliseconds wait_for(Pause kind);
   std::optional<Error> impatience(const Patience& patience) const;
@@ -66,6 +68,9 @@ class LeaderFinder {
   std::function<void(const std::string&)> on_waiting_;
   std::string reason_;  // the last one told
   Ballot ballot_;
+  // This is the cluster of the seeds, once one of them has turned out to be no advertised address. An advertised address
+  // such as 127.0.0.1:8001 may then lead to another cluster.
+  std::string cluster_;
   bool is_stopped_ = false;
   bool reached_ = false;             // some member has answered, ever
   bool answered_ = false;            // some member answered in this round

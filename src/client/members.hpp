@@ -3,6 +3,8 @@
 // Threads: one. No I/O.
 #pragma once
 
+#include <map>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -10,6 +12,15 @@ namespace bellwether::client {
 
 class Members {
  public:
+  // Says where this client reaches the members, if that is not at their advertised addresses (client/routes.hpp).
+  struct Routes {
+    std::map<std::string, std::string> by_advertised;
+    // The client has come by one of the routes, so it does not try the advertised addresses any more.
+    bool are_proven = false;
+    // This text changes whenever the routes have to be asked for again.
+    std::string source;
+  };
+
   explicit Members(std::vector<std::string> seeds);  // HOST:PORT each
 
   void learn(const std::string& address);
@@ -19,8 +30,20 @@ class Members {
   void doubt(const std::string& address);         // it did not answer, or broke off: to be asked last
 
   const std::vector<std::string>& candidates() const { return by_hope_; }  // valid until the next change
+  bool is_seed(const std::string& address) const;
+
+  // From now on the functions that learn an advertised address take its route.
+  void use(Routes routes);
+  const Routes& routes() const { return *routes_; }
+  // Returns the argument if it has no route.
+  std::string route_to(const std::string& advertised) const;
 
  private:
+  std::vector<std::string> with_routes(const std::vector<std::string>& addresses) const;
+  void add(const std::string& address);
+
+  // Copies share the routes, so that the library's producers and consumers learn them for the whole client.
+  std::shared_ptr<Routes> routes_ = std::make_shared<Routes>();
   std::vector<std::string> seeds_;
   std::vector<std::string> by_hope_;
 };

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "client/describe.hpp"
+#include "client/routes.hpp"
 #include "client/verdict.hpp"
 #include "transport/coroutine.hpp"
 
@@ -92,6 +93,10 @@ asio::awaitable<Result<Tail::Step>> Tail::read_stream(MemberConnection::Pointer 
     if (!more) co_return go_on_elsewhere(member->address(), more.error().what);
     while (std::optional<Result<Tagged>> packet = member->take_received()) {
       if (!*packet) co_return go_on_elsewhere(member->address(), packet->error().what);
+      if (const auto* listed = std::get_if<MembersAnswer>(&(*packet)->packet)) {
+        co_await learn_routes(&members_, member->address(), listed->members);
+        if (is_stopped_) co_return Step::finished;
+      }
       const Result<std::optional<Step>> step = on_packet(*member, (*packet)->packet);
       if (!step) co_return tl::unexpected(step.error());
       if (*step) co_return **step;

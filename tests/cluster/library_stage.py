@@ -24,12 +24,15 @@ class LibraryStage(ClusterTest):
         self.cluster.flags += node_flags
         self.cluster.start(3)
         self.cluster.wait_until_whole()
+        self.run_cases_at(self.cluster.nodes[0].address, suite, [])
+
+    def run_cases_at(self, address: str, suite: str, entrance: list[str]) -> None:
         self.stopped: list[Node] = []
         environment = {name: value for name, value in os.environ.items() if name != "BELLWETHER_SECRET"}
-        environment["BELLWETHER_CLUSTERIP"] = self.cluster.nodes[0].address
-        child = processes.start([self.cluster.program("library_cases"), f"--gtest_filter={suite}.*"], env=environment,
-                                stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
-                                errors="replace")
+        environment["BELLWETHER_CLUSTERIP"] = address
+        child = processes.start([*entrance, self.cluster.program("library_cases"), f"--gtest_filter={suite}.*"],
+                                env=environment, stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+                                stderr=subprocess.STDOUT, text=True, errors="replace")
         self.addCleanup(processes.kill, child)
         watchdog = threading.Timer(SECONDS_MAX, child.kill)
         watchdog.start()

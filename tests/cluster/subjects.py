@@ -28,11 +28,11 @@ SUBJECTS = {
     "src/api/syslog": "syslog senders",
     "src/backup": BACKUPS,
     "src/bucket": "backup_bucket release",
-    "src/client": "clients ctl_failover killing files library log_tools jobs beliefs",
+    "src/client": "clients ctl_failover killing files library log_tools jobs beliefs published_ports",
     "src/compaction": "compaction combinations",
     "src/ctl": f"{BACKUPS} clients ctl_failover group_repair jobs keys_as_text kafka_transactions locks log_tools "
                "manual packaging reading recover retention_settings revocation secret services spellings storage "
-               "typing_mistakes waits watch purge doctor beliefs",
+               "typing_mistakes waits watch purge doctor beliefs published_ports",
     "src/election": f"{FAILOVER} links",
     "src/json_input": "topic_copies keys_as_text console_calls",
     "src/library": "library examples start beliefs",
@@ -40,7 +40,7 @@ SUBJECTS = {
     "src/node/engine": f"{FAILOVER} {TOPICS} disk_faults full_disk repair retention isolation overload purge",
     "src/node/joining": "joining morning rejoin recover names kubernetes old_copies forgotten_secret volume",
     "src/node/links": "bad_peer impostors links slow_links moving names",
-    "src/node/options": "settings typing_mistakes packaging dev_mode",
+    "src/node/options": "settings typing_mistakes packaging dev_mode published_ports",
     "src/node/reading": f"{TOPICS} reading proxy backup batches_in_messages kafka_fetch clock",
     "src/node/report": "metrics traces clock service watch audit isolation doctor",
     "src/node/store": f"{STORE} revocation beliefs",

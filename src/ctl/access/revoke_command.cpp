@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "ctl/cluster/member_status.hpp"
+#include "ctl/cluster/reachable_members.hpp"
 #include "ctl/commands.hpp"
 #include "ctl/confirmation.hpp"
 #include "ctl/http_calls.hpp"
@@ -38,13 +39,15 @@ std::string question_before(const std::string& name, const std::set<std::string>
 int run_revoke(const Options& options) {
   const auto known = status_of_any(options);
   if (!known) return not_done(known.error().what);
+  const auto members = with_reachable_addresses(options, known->members);
+  if (!members) return not_done(members.error().what);
   std::set<std::string> secrets;
   std::vector<std::string> reached;
   std::string missed;
   const auto miss = [&missed](const MemberStatus& member) {
     missed += (missed.empty() ? "" : ", ") + std::to_string(number(member.id)) + " at " + member.address;
   };
-  for (const MemberStatus& member : known->members) {
+  for (const MemberStatus& member : *members) {
     const auto own = status_of(member.address, options.timeout);
     if (!own) {
       miss(member);
@@ -62,7 +65,7 @@ int run_revoke(const Options& options) {
   if (missed.empty()) request.secrets.assign(secrets.begin(), secrets.end());
   bool is_revoked = false;
   std::string why = "no member answers";
-  for (const MemberStatus& member : known->members) {
+  for (const MemberStatus& member : *members) {
     if (std::ranges::find(reached, member.address) == reached.end()) continue;
     const auto answer = ask_one(member.address, request, options.timeout);
     is_revoked = is_revoked || answer;

@@ -15,6 +15,7 @@
 
 #include "access/secret.hpp"
 #include "ctl/cluster/member_status.hpp"
+#include "ctl/cluster/reachable_members.hpp"
 #include "ctl/cluster/status_view.hpp"
 #include "ctl/commands.hpp"
 #include "ctl/confirmation.hpp"
@@ -131,9 +132,11 @@ int drop_old(const Options& options, const access::Keyring& keyring) {
   if (!status)
     return not_done("nothing was changed, since no member was reached; name one by --clusterip HOST:PORT: " +
                     status.error().what);
+  const auto members = with_reachable_addresses(options, status->members);
+  if (!members) return not_done("nothing was changed: " + members.error().what);
   log_in_with(*newest);  // a member that lacks it refuses that
   std::string advice;
-  for (const MemberStatus& member : status->members) {
+  for (const MemberStatus& member : *members) {
     const auto own = status_of(member.address, options.timeout);
     if (!own)
       return not_done(

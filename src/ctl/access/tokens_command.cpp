@@ -10,6 +10,7 @@
 #include "access/token.hpp"
 #include "base/wall_clock.hpp"
 #include "ctl/cluster/member_status.hpp"
+#include "ctl/cluster/reachable_members.hpp"
 #include "ctl/commands.hpp"
 #include "ctl/http_calls.hpp"
 #include "ctl/table.hpp"
@@ -64,9 +65,11 @@ int run_tokens(const Options& options) {
   const auto status = status_of_any(options);
   if (!status) return not_done(status.error().what);
   if (status->secrets.empty()) return not_done("this cluster is not secured, so it uses no tokens");
+  const auto members = with_reachable_addresses(options, status->members);
+  if (!members) return not_done(members.error().what);
   std::map<std::string, InUse> by_name;
   std::string missed;
-  for (const MemberStatus& member : status->members) {
+  for (const MemberStatus& member : *members) {
     const auto answer = ask_http({member.address}, options.timeout, {.target = "/v1/tokens"});
     if (answer && answer->status == 403)
       return not_done(nlohmann::json::parse(answer->body).at("message").get<std::string>());

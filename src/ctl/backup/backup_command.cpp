@@ -1,7 +1,5 @@
 // Adds to a backup what the cluster has decided since its last run, from the member that fits best.
 #include <algorithm>
-#include <asio/co_spawn.hpp>
-#include <asio/detached.hpp>
 #include <asio/io_context.hpp>
 #include <asio/steady_timer.hpp>
 #include <chrono>
@@ -17,6 +15,7 @@
 #include "client/backup_stream.hpp"
 #include "client/request.hpp"
 #include "ctl/backup/backup_view.hpp"
+#include "ctl/cluster/reachable_members.hpp"
 #include "ctl/commands.hpp"
 #include "ctl/complete.hpp"
 #include "ctl/progress_line.hpp"
@@ -24,28 +23,11 @@
 namespace bellwether::ctl {
 namespace {
 
-// Who takes longer is asked last.
-constexpr std::chrono::seconds status_within{2};
 constexpr std::chrono::milliseconds asks_again_after{200};
 // The member's snapshot is not after the archive files that an interrupted run has left (RT20).
 constexpr std::errc gap_too_long = std::errc::invalid_seek;
 
 using Statuses = std::map<std::string, StatusAnswer>;  // by address
-
-asio::awaitable<void> ask_status(std::string address, std::chrono::milliseconds within, Statuses& found) {
-  Packet request = StatusRequest{};
-  const Result<Packet> answer = co_await client::ask_member(address, std::move(request), within);
-  const auto* status = answer ? std::get_if<StatusAnswer>(&*answer) : nullptr;
-  if (status != nullptr) found.emplace(address, *status);
-}
-
-void ask_all(const std::vector<std::string>& addresses, std::chrono::milliseconds within, Statuses& found) {
-  asio::io_context io(1);
-  for (const std::string& address : addresses) {
-    if (!found.contains(address)) asio::co_spawn(io, ask_status(address, within, found), asio::detached);
-  }
-  io.run();
-}
 
 // First those that have what the backup lacks, then followers, which have less to do than the leader.
 std::vector<std::string> in_order(const std::vector<std::string>& named, const Statuses& found,
@@ -66,15 +48,7 @@ std::vector<std::string> in_order(const std::vector<std::string>& named, const S
 }
 
 std::vector<std::string> members_to_ask(const Options& options, const backup::Writer& writer) {
-  Statuses found;
-  const auto within = std::min<std::chrono::milliseconds>(options.timeout, status_within);
-  ask_all(options.members, within, found);
-  std::vector<std::string> others;
-  for (const auto& [address, status] : found) {
-    for (const MemberStatus& member : status.members) others.push_back(member.address);
-  }
-  ask_all(others, within, found);
-  return in_order(options.members, found, writer);
+  return in_order(options.members, find_members(options).statuses, writer);
 }
 
 // What the folder does not take, no other member helps with.

@@ -147,8 +147,9 @@ void find_unchecked(const std::vector<Examination>& all, const StatusAnswer& sta
     if (merged.is_known_to_be_down(id)) continue;
     merged.add(problems::Kind::member_unchecked, id,
                "member " + id + " could not be asked for its own problems: " +
-                   (asked != all.end() && !asked->list ? asked->list.error().what
-                                                       : "another node answers at " + member.address),
+                   (asked == all.end() ? "it does not respond at its outside address"
+                    : !asked->list     ? asked->list.error().what
+                                       : "another node answers at " + member.address),
                "Check that it runs, and that this machine can reach it. If it has another address from here, "
                "add that to --clusterip.");
   }

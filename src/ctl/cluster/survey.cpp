@@ -6,10 +6,12 @@
 #include <chrono>
 #include <deque>
 #include <exception>
+#include <map>
 #include <utility>
 #include <variant>
 
 #include "client/request.hpp"
+#include "client/routes.hpp"
 #include "ctl/http_calls.hpp"
 
 namespace bellwether::ctl {
@@ -44,7 +46,12 @@ class Survey {
     Packet request = StatusRequest();
     const Result<Packet> response =
         co_await client::ask_member(one->address, std::move(request), options_.timeout);
-    if (!note_status(response, *one)) co_return;
+    if (!note_status(response, *one)) {
+      if (const auto other = advertised_by_route_.find(one->address); other != advertised_by_route_.end())
+        begin(other->second, false);
+      co_return;
+    }
+    co_await begin_others(one);
     const std::string& scope = options_.problem.scope;
     if (!scope.empty()) one->list = co_await ask_for_list(one, true);
     // An older release refuses the parameter `scope`.
@@ -55,7 +62,7 @@ class Survey {
     has_list_ = has_list_ || one->list.has_value();
   }
 
-  bool note_status(const Result<Packet>& response, Examination& one) {
+  static bool note_status(const Result<Packet>& response, Examination& one) {
     const auto* status = response ? std::get_if<StatusAnswer>(&*response) : nullptr;
     if (status == nullptr) {
       one.list = failure(std::errc::io_error,
@@ -63,10 +70,18 @@ class Survey {
       return false;
     }
     one.status = *status;
-    for (const MemberStatus& member : status->members) {
-      if (member.id != status->id) begin(member.address, false);
-    }
     return true;
+  }
+
+  asio::awaitable<void> begin_others(const Examination* one) {
+    client::Members known(options_.members);
+    co_await client::learn_routes(&known, one->address, one->status->members);
+    for (const MemberStatus& member : one->status->members) {
+      if (member.id == one->status->id) continue;
+      const std::string route = known.route_to(member.address);
+      advertised_by_route_[route] = member.address;
+      begin(route, false);
+    }
   }
 
   asio::awaitable<Result<std::string>> ask_for_list(const Examination* one, bool with_scope) {
@@ -84,6 +99,8 @@ class Survey {
   // The coroutines refer to the items of these two, which therefore outlive the io_context.
   std::deque<Examination> all_;
   std::deque<client::Members> targets_;
+  // A member that does not respond at its published port is asked at its advertised address.
+  std::map<std::string, std::string> advertised_by_route_;
   std::size_t in_flight_ = 0;
   bool has_list_ = false;
   asio::io_context io_{1};

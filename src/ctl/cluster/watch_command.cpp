@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <asio/io_context.hpp>
 #include <chrono>
 #include <optional>
 #include <string>
@@ -7,12 +8,14 @@
 
 #include "base/wall_clock.hpp"
 #include "client/members.hpp"
+#include "client/routes.hpp"
 #include "ctl/cluster/member_status.hpp"
 #include "ctl/cluster/watch_view.hpp"
 #include "ctl/commands.hpp"
 #include "ctl/output.hpp"
 #include "ctl/terminal.hpp"
 #include "protocol/plain_json.hpp"
+#include "transport/coroutine.hpp"
 
 namespace bellwether::ctl {
 namespace {
@@ -25,6 +28,9 @@ Result<StatusAnswer> ask_for_status(client::Members& members, std::chrono::milli
     const std::string address = members.candidates().front();
     Result<Packet> packet = ask_one(address, StatusRequest(), std::min(timeout, timeout_max));
     if (auto* answer = packet ? std::get_if<StatusAnswer>(&*packet) : nullptr) {
+      asio::io_context io(1);
+      transport::start_coroutine(io.get_executor(), client::learn_routes(&members, address, answer->members));
+      io.run();
       for (const MemberStatus& member : answer->members) members.learn(member.address);
       return std::move(*answer);
     }

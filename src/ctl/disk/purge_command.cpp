@@ -5,6 +5,7 @@
 
 #include "base/printable.hpp"
 #include "ctl/cluster/member_status.hpp"
+#include "ctl/cluster/reachable_members.hpp"
 #include "ctl/commands.hpp"
 #include "ctl/confirmation.hpp"
 #include "ctl/progress_line.hpp"
@@ -117,9 +118,11 @@ int run_purge(const Options& options) {
   const auto* known = response ? std::get_if<MembersAnswer>(&*response) : nullptr;
   if (known == nullptr)
     return not_done("no file was purged: the leader has not listed the members; try again");
+  const auto reachable = with_reachable_addresses(options, known->members);
+  if (!reachable) return not_done("no file was purged: " + reachable.error().what);
   std::vector<PurgedMember> members;
   members.reserve(known->members.size());
-  for (const MemberStatus& member : known->members) members.push_back({member});
+  for (const MemberStatus& member : *reachable) members.push_back({member});
   purge_files(options, compacted->index, members);
   return report_purge(options, members, compacted->problem);
 }

@@ -31,5 +31,21 @@ TEST(Members, WhoLeftTheClusterIsForgottenButNotWhomTheUserNamed) {
   EXPECT_THAT(members.candidates(), ElementsAre("a:1", "b:1", "c:1"));
 }
 
+TEST(Members, ProvenRoutesReplaceTheAdvertisedAddressesInEveryCopy) {
+  Members members({"gate:1"});
+  Members copy = members;
+  copy.use({{{"a:1", "gate:1"}, {"b:1", "gate:2"}}, true, ""});
+  members.learn_all({"a:1", "b:1"});
+  members.learn_leader("b:1");
+  EXPECT_THAT(members.candidates(), testing::ElementsAre("gate:2", "gate:1"));
+}
+
+TEST(Members, AdvertisedAddressesStayAfterRoutesThatAreNotProven) {
+  Members members({"alias:1"});
+  members.use({{{"a:1", "gate:1"}}, false, ""});
+  members.learn_all({"a:1"});
+  EXPECT_THAT(members.candidates(), testing::ElementsAre("alias:1", "gate:1", "a:1"));
+}
+
 }  // namespace
 }  // namespace bellwether::client::members_test
