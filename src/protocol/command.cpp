@@ -206,6 +206,20 @@ std::size_t bytes_of_values(const Command& command) {
   return bytes;
 }
 
+struct EncodedCommand {
+  std::uint8_t kind = 0;
+  std::span<const std::byte> body;
+};
+
+// Takes the next command without checking or decoding it.
+EncodedCommand take_encoded_command(FieldReader& in) {
+  const auto kind = in.take<std::uint8_t>();
+  in.take<std::uint8_t>();   // version
+  in.take<std::uint16_t>();  // flags
+  const std::string_view body = in.take_long_view();
+  return {kind, std::as_bytes(std::span(body))};
+}
+
 }  // namespace
 
 void write(std::string& bytes, const Command& command) {
@@ -240,10 +254,8 @@ std::optional<std::vector<Command>> read(std::span<const std::byte> bytes, std::
 }
 
 bool has_one_for_readers(std::span<const std::byte> bytes) {
-  for (FieldReader in(bytes); in.left() > 0; in.take_long_view()) {
-    if (in.take<std::uint8_t>() >= first_kind_for_consumer_groups) return true;
-    in.take<std::uint8_t>();   // version
-    in.take<std::uint16_t>();  // flags
+  for (FieldReader in(bytes); in.left() > 0;) {
+    if (take_encoded_command(in).kind >= first_kind_for_consumer_groups) return true;
   }
   return false;
 }
@@ -251,12 +263,9 @@ bool has_one_for_readers(std::span<const std::byte> bytes) {
 std::optional<Compact::Cause> compaction_in(std::span<const std::byte> bytes) {
   std::optional<Compact::Cause> cause;
   for (FieldReader in(bytes); in.left() > 0;) {
-    const auto kind = in.take<std::uint8_t>();
-    in.take<std::uint8_t>();   // version
-    in.take<std::uint16_t>();  // flags
-    const std::string_view text = in.take_long_view();
-    if (kind != compact_kind) continue;
-    FieldReader body(std::as_bytes(std::span(text)));
+    const EncodedCommand encoded = take_encoded_command(in);
+    if (encoded.kind != compact_kind) continue;
+    FieldReader body(encoded.body);
     ByteReader io(body);
     Compact compaction;
     fields(io, compaction);
