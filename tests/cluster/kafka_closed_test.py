@@ -133,6 +133,8 @@ class KafkaAtClosedNode(SharedClusterTest):
             with Connection(self.leader.port, tls=refused_tls) as kafka:
                 kafka.send(METADATA, 1)
                 self.assertIsNone(kafka.receive_frame())
+        until(lambda: "Metadata with a certificate that has expired, was revoked" in self.leader.said(),
+              "the log blames the certificate instead of advising SASL")
 
     def test_token_replaces_the_certificate_of_its_connection(self) -> None:
         tls = with_certificate(self.access, "both", "read")

@@ -53,6 +53,16 @@ std::shared_ptr<Client> client_at(transport::Stream& stream, transport::Standing
   return client;
 }
 
+// A SASL handshake sets the certificate aside, even a valid one.
+const char* why_unauthenticated(transport::Stream& stream, const Client& client) {
+  if (!client.has_sasl_handshake && stream.tls() != nullptr &&
+      stream.tls()->certificate_of_client() != nullptr)
+    return " with a certificate that has expired, was revoked or is not of this cluster: create a new one "
+           "with bellwetherctl certificate";
+  return " without a login: give it security.protocol=SASL_SSL, sasl.mechanism=PLAIN and a token as its "
+         "password";
+}
+
 }  // namespace
 
 void SharedState::warn(const std::string& line) {
@@ -299,9 +309,8 @@ void Session::start_request(const Bytes& frame) {
   const Api& api = entry->api;
   if (!api.allows_unauthenticated && !client_->standing.is_known()) {
     note_missing_token(header.client_id);
-    return refuse(header.client_id, "asks for " + std::string(api.name) +
-                                        " without a login: give it security.protocol=SASL_SSL, "
-                                        "sasl.mechanism=PLAIN and a token as its password");
+    return refuse(header.client_id,
+                  "asks for " + std::string(api.name) + why_unauthenticated(socket_, *client_));
   }
   if (api_key != produce_key && frame.size() > limits::request_bytes_max)
     return refuse(header.client_id, "sends " + std::to_string(frame.size()) + " bytes for " +
