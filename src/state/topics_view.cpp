@@ -29,17 +29,6 @@ TopicsView::TopicsView(const Topics& topics, const Viewer& viewer)
   }
 }
 
-std::set<std::size_t> TopicsView::assigned_to(const ConsumerGroup& group) const {
-  std::set<std::size_t> positions;
-  if (!assigned_topics_ || group.members() == 0) return positions;
-  for (const std::string& name : assigned_topics_(group)) {
-    const auto topic = std::ranges::lower_bound(topics_, name, {}, &Topic::name);
-    if (topic != topics_.end() && topic->name == name)
-      positions.insert(static_cast<std::size_t>(topic - topics_.begin()));
-  }
-  return positions;
-}
-
 std::uint64_t TopicsView::Partition::kept_from(Offset committed) const {
   return gaps.count(std::max(committed, first), committed_end);
 }
@@ -48,9 +37,29 @@ TopicsView::Lags::Lags(const TopicsView& view) : view_(view) {
   for (const Partition& partition : view.partitions_) by_id_.emplace(partition.id, &partition);
 }
 
+const TopicsView::Partition* TopicsView::Lags::find(PartitionId id) const {
+  const auto found = by_id_.find(id);
+  return found == by_id_.end() ? nullptr : found->second;
+}
+
+std::set<std::size_t> TopicsView::Lags::assigned_to(const ConsumerGroup& group) const {
+  std::set<std::size_t> positions;
+  if (!view_.assigned_topics_ || group.members() == 0) return positions;
+  const Assignment assignment = view_.assigned_topics_(group);
+  for (const std::string& name : assignment.topics) {
+    const auto topic = std::ranges::lower_bound(view_.topics_, name, {}, &Topic::name);
+    if (topic != view_.topics_.end() && topic->name == name)
+      positions.insert(static_cast<std::size_t>(topic - view_.topics_.begin()));
+  }
+  for (const PartitionId id : assignment.partitions) {
+    if (const Partition* partition = find(id)) positions.insert(partition->topic);
+  }
+  return positions;
+}
+
 std::map<std::size_t, std::uint64_t> TopicsView::Lags::of(const ConsumerGroup& group) const {
   std::map<std::size_t, std::uint64_t> by_topic;
-  for (const std::size_t topic : view_.assigned_to(group)) by_topic[topic] = view_.topics_[topic].lag_max;
+  for (const std::size_t topic : assigned_to(group)) by_topic[topic] = view_.topics_[topic].lag_max;
   group.visit_places([&](const CommittedOffset& committed) {
     const auto found = by_id_.find(committed.part);
     if (found == by_id_.end()) return;

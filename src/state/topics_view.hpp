@@ -22,9 +22,14 @@ namespace bellwether::state {
 
 class TopicsView {
  public:
-  // Returns the names of the topics that the group's members are assigned. Any thread may call it, and its cost is
-  // linear in ConsumerGroup::bytes().
-  using AssignedTopics = std::function<std::vector<std::string>(const ConsumerGroup&)>;
+  // Kafka's classic protocol assigns topics by name, and its consumer protocol assigns partitions by id.
+  struct Assignment {
+    std::vector<std::string> topics = {};
+    std::vector<PartitionId> partitions = {};
+  };
+  // Returns what the group's members are assigned. Any thread may call it, and its cost is linear in
+  // ConsumerGroup::bytes().
+  using AssignedTopics = std::function<Assignment(const ConsumerGroup&)>;
   struct Viewer {
     // Returns true if the viewer may learn of this topic.
     std::function<bool(std::string_view topic)> may_name;
@@ -71,6 +76,10 @@ class TopicsView {
     std::map<std::size_t, std::uint64_t> of(const ConsumerGroup& group) const;
     // Returns how many messages after the group's committed offsets were deleted, for the topics that have any.
     std::map<std::size_t, std::uint64_t> lost_by(const ConsumerGroup& group) const;
+    // Returns the positions of the topics that the group's members are assigned.
+    std::set<std::size_t> assigned_to(const ConsumerGroup& group) const;
+    // Returns null if the partition's topic was deleted.
+    const Partition* find(PartitionId id) const;
 
    private:
     const TopicsView& view_;
@@ -85,8 +94,6 @@ class TopicsView {
     return std::span(partitions_).subspan(topic.first_partition, topic.partitions);
   }
   std::size_t partition_count() const { return partitions_.size(); }
-  // Returns the positions of the topics that the group's members are assigned.
-  std::set<std::size_t> assigned_to(const ConsumerGroup& group) const;
 
  private:
   AssignedTopics assigned_topics_;

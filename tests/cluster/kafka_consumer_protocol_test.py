@@ -55,6 +55,14 @@ class ConsumerProtocol(BackupTest):
         until(lambda: stuck.heartbeat(report=None)["error"] == UNKNOWN_MEMBER_ID, "the rebalance timeout ends")
         self.consumer("last").wait_for(4)
 
+    def test_an_assigned_topic_has_a_lag_before_the_first_commit(self) -> None:
+        self.start()
+        for topic in ("orders", "unassigned"):
+            call(self.leader, "POST", f"topics/{topic}/messages", "a")
+        self.consumer("first").wait_for(4)
+        topics = call(self.leader, "GET", "readers")[0]["readers"][0]["logs"]
+        self.assertEqual([("orders", 1)], [(topic["log"], topic["behind"]) for topic in topics])
+
     def test_a_regex_follows_the_topics_and_range_keeps_them_copartitioned(self) -> None:
         self.start()
         first, second = (self.consumer(name, names=[], regex="(^ord.*)|(^pay)", assignor="range") for name in "ab")

@@ -24,10 +24,7 @@ constexpr const char* dropped_topic_advice =
 class TopicRules {
  public:
   TopicRules(const TopicFacts& facts, const History& history, Time now)
-      : facts_(facts), history_(history), now_(now) {
-    for (const state::TopicsView::Topic& topic : facts.topics.topics()) {
-      for (const auto& partition : facts.topics.partitions_of(topic)) partitions_[partition.id] = &partition;
-    }
+      : facts_(facts), history_(history), now_(now), lags_(facts.topics) {
     facts.transactions.visit_open([this](const auto& open) { return note_holds(open), true; });
   }
 
@@ -42,9 +39,7 @@ class TopicRules {
     Offset from = 0;
   };
 
-  const Partition* find(PartitionId id) const {
-    return partitions_.contains(id) ? partitions_.at(id) : nullptr;
-  }
+  const Partition* find(PartitionId id) const { return lags_.find(id); }
   const std::string& topic_of(const Partition& partition) const {
     return facts_.topics.topics()[partition.topic].name;
   }
@@ -78,7 +73,7 @@ class TopicRules {
   const TopicFacts& facts_;
   const History& history_;
   const Time now_;
-  std::unordered_map<PartitionId, const Partition*> partitions_;
+  const state::TopicsView::Lags lags_;
   std::unordered_map<PartitionId, Hold> holds_;
 };
 
@@ -150,7 +145,7 @@ void TopicRules::follow_loss(const state::ConsumerGroup& group, const state::Com
 }
 
 void TopicRules::follow(const state::ConsumerGroup& group, History& next) const {
-  for (const state::CommittedOffset& offset : positions_of(group, facts_.topics.assigned_to(group))) {
+  for (const state::CommittedOffset& offset : positions_of(group, lags_.assigned_to(group))) {
     const Partition& partition = *find(offset.part);
     follow_loss(group, offset, partition, next);
     // Waiting for a transaction does not count, or the group would look stuck as soon as that has ended.
@@ -288,7 +283,7 @@ void TopicRules::check_waiting(const state::ConsumerGroup& group, Report& report
 // A group has at most one problem of each kind for each topic. The longest stall counts, because a silence may allow the shorter ones.
 void TopicRules::check(const state::ConsumerGroup& group, Report& report) const {
   check_waiting(group, report);
-  const std::set<std::size_t> assigned = facts_.topics.assigned_to(group);
+  const std::set<std::size_t> assigned = lags_.assigned_to(group);
   std::map<std::size_t, Problem> stalls;
   std::map<std::size_t, std::pair<const Partition*, std::uint64_t>> losses;
   for (const state::CommittedOffset& offset : positions_of(group, assigned)) {

@@ -51,6 +51,30 @@ std::vector<service::GroupMember> classic_members(const state::GroupAssignment& 
   return members;
 }
 
+std::vector<PartitionId> partitions_owned_by(const MemberRecord& member) {
+  std::vector<PartitionId> owned = member.assigned_ids();
+  for (const OwnedPartition& partition : member.revoking) owned.push_back(partition.id);
+  return owned;
+}
+
+state::TopicsView::Assignment assignment_of(const state::ConsumerGroup& group) {
+  const state::GroupAssignment& stored = *group.assignment();
+  state::TopicsView::Assignment assignment;
+  if (uses_consumer_protocol(&group)) {
+    const GroupRecord record = decode_group_record(stored.encoded_members);
+    for (const MemberRecordPtr& member : record.members) {
+      for (const PartitionId id : partitions_owned_by(*member)) assignment.partitions.push_back(id);
+    }
+    return assignment;
+  }
+  for (auto& member : classic_members(stored)) {
+    for (auto& topic : member.assigned) {
+      if (!topic.partitions.empty()) assignment.topics.push_back(std::move(topic.name));
+    }
+  }
+  return assignment;
+}
+
 std::vector<service::GroupMember> consumer_members(const state::GroupAssignment& stored,
                                                    const TopicTable& topics,
                                                    std::chrono::milliseconds session) {
@@ -59,8 +83,7 @@ std::vector<service::GroupMember> consumer_members(const state::GroupAssignment&
   for (const MemberRecordPtr& member : group.members) {
     members.push_back({member->member_id, member->instance_id, member->client_id, member->client_host,
                        static_cast<std::uint64_t>(session.count())});
-    std::vector<PartitionId> owned = member->assigned_ids();
-    for (const OwnedPartition& partition : member->revoking) owned.push_back(partition.id);
+    const std::vector<PartitionId> owned = partitions_owned_by(*member);
     for (auto& [topic, indexes] : topics.by_topic(owned))
       members.back().assigned.push_back({topic->name, std::move(indexes)});
   }
@@ -101,26 +124,7 @@ CoordinatorRuntime::Decode CoordinatorRuntime::members_of(const state::ConsumerG
   };
 }
 
-state::TopicsView::AssignedTopics CoordinatorRuntime::assigned_topics() const {
-  // Building the table takes milliseconds, and only the consumer protocol needs it.
-  bool needs_table = false;
-  service_.store()->snapshot().readers().visit([&needs_table](const state::ConsumerGroup& group) {
-    needs_table = needs_table || (group.members() > 0 && uses_consumer_protocol(&group));
-  });
-  const TopicTablePtr table =
-      needs_table ? topics() : std::make_shared<const TopicTable>(std::vector<TopicTable::Topic>(), 0);
-  return [table](const state::ConsumerGroup& group) {
-    const state::GroupAssignment& stored = *group.assignment();
-    std::vector<std::string> names;
-    for (auto& member :
-         uses_consumer_protocol(&group) ? consumer_members(stored, *table, {}) : classic_members(stored)) {
-      for (auto& topic : member.assigned) {
-        if (!topic.partitions.empty()) names.push_back(std::move(topic.name));
-      }
-    }
-    return names;
-  };
-}
+state::TopicsView::AssignedTopics CoordinatorRuntime::assigned_topics() const { return assignment_of; }
 
 TopicTablePtr CoordinatorRuntime::topics() const {
   const state::Topics& topics = service_.logs()->logs();

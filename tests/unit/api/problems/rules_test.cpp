@@ -60,9 +60,9 @@ class Rules : public testing::Test {
 
   std::uint64_t now_ms() const { return static_cast<std::uint64_t>(time_between({}, now).count()); }
   TopicFacts topic_facts() const {
-    const state::TopicsView::Viewer viewer{[](std::string_view) { return true; },
-                                           [this](PartitionId) { return first_kept; },
-                                           [](const auto&) { return std::vector<std::string>{"orders"}; }};
+    const state::TopicsView::Viewer viewer{
+        [](std::string_view) { return true; }, [this](PartitionId) { return first_kept; },
+        [](const auto&) { return state::TopicsView::Assignment{.topics = {"orders"}}; }};
     return {state::TopicsView(topics, viewer), groups, transactions, now_ms()};
   }
   Report report() {
