@@ -32,12 +32,10 @@ service::Service::LogMetrics MemberService::log_metrics(const service::GrantPtr&
   };
   view.assigned_topics = service::assigned_topics_at(*this);
   std::vector<LogCensus::Stored> stored;
-  for (const auto& [name, topic] : logs_.logs().all()) {
-    const service::TopicUsage usage = logs_.usage_of(topic);
-    stored.push_back({usage.live_bytes, usage.disk_bytes, retention_watch_.is_cut_short(topic.id),
-                      disk_watch_.growth_if_fastest(topic.id)});
-  }
-  LogCensus census(logs()->logs(), engine_.replica().store().readers(), view, std::move(stored));
+  for (const auto& [name, topic] : logs_.logs().all())
+    stored.push_back({retention_watch_.is_cut_short(topic.id), disk_watch_.growth_if_fastest(topic.id)});
+  LogCensus census(logs()->logs(), engine_.replica().store().readers(), view, std::move(stored),
+                   engine_.shared_disk_report());
   const Cost cost = census.cost();
   return {cost, [census = std::move(census)] { return census.text(); }};
 }

@@ -2,6 +2,9 @@
 
 #include <algorithm>
 #include <array>
+#include <asio/post.hpp>
+#include <asio/this_coro.hpp>
+#include <asio/use_awaitable.hpp>
 #include <map>
 #include <memory>
 #include <string>
@@ -47,6 +50,12 @@ asio::awaitable<Response> own_token(Request request, Manner& /*manner*/, Exchang
 asio::awaitable<Response> scrape(Request, Manner&, Exchange& exchange) {
   Service& service = exchange.service();
   Response response{200, "text/plain; version=0.0.4; charset=utf-8", service.metrics(), {}};
+  // The node's own series and the copy of all partitions' offsets are too much for one step (CA1).
+  const StepName step = StepName::current();
+  const auto executor = co_await asio::this_coro::executor;
+  co_await asio::post(executor, asio::use_awaitable);
+  step.begin();
+  if (!exchange.is_open()) co_return response;
   Service::LogMetrics of_logs = service.log_metrics(exchange.grant());
   if (!of_logs.text) co_return response;
   const auto monitor = service.problems();

@@ -108,6 +108,7 @@ class Engine {
   // Returns false while the archive may lack batches that the decided state still points to (RT9).
   bool may_read_disk() const;
   const storage::DiskReport& disk_report() const { return *disk_report_; }
+  std::shared_ptr<const storage::DiskReport> shared_disk_report() const { return disk_report_; }
   void on_disk_report(std::shared_ptr<const storage::DiskReport> report) { disk_report_ = std::move(report); }
   // Within a step the core may have decided entries that the cache and first_offset() do not know of yet.
   bool is_cache_current() const { return handed_on_ == replica_.decided(); }

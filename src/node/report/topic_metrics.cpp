@@ -24,8 +24,8 @@ void keep_first_series(std::vector<Item>& items, IsBefore is_before) {
 }  // namespace
 
 TopicCensus::TopicCensus(const state::Topics& topics, state::ConsumerGroups groups, const View& view,
-                         std::vector<Stored> stored)
-    : view_(topics, view), groups_(std::move(groups)), stored_(std::move(stored)) {
+                         std::vector<Stored> stored, std::shared_ptr<const storage::DiskReport> disk)
+    : view_(topics, view), groups_(std::move(groups)), stored_(std::move(stored)), disk_(std::move(disk)) {
   stored_.resize(view_.topics().size());
 }
 
@@ -78,9 +78,15 @@ void TopicCensus::add_stored(metrics::Exposition& exposition,
   const std::vector<Topic>& topics = view_.topics();
   std::vector<metrics::Exposition::Sample> live, on_disk, held_back, cut, fastest;
   for (const Topic* topic : busiest) {
-    const Stored& stored = stored_[static_cast<std::size_t>(topic - topics.data())];
-    live.push_back({{{"log", topic->name}}, static_cast<double>(stored.live_bytes)});
-    on_disk.push_back({{{"log", topic->name}}, static_cast<double>(stored.disk_bytes)});
+    storage::DiskReport::Partition sum;
+    for (const state::TopicsView::Partition& partition : view_.partitions_of(*topic)) {
+      const auto found = disk_->partitions.find(partition.id);
+      if (found == disk_->partitions.end()) continue;
+      sum.live_bytes += found->second.live_bytes;
+      sum.disk_bytes += found->second.disk_bytes;
+    }
+    live.push_back({{{"log", topic->name}}, static_cast<double>(sum.live_bytes)});
+    on_disk.push_back({{{"log", topic->name}}, static_cast<double>(sum.disk_bytes)});
     held_back.push_back({{{"log", topic->name}}, static_cast<double>(topic->held_back)});
   }
   bool hides_one = false;

@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -13,6 +14,7 @@
 #include "metrics/exposition.hpp"
 #include "state/consumer_groups.hpp"
 #include "state/topics_view.hpp"
+#include "storage/cleaner/disk_report.hpp"
 
 namespace bellwether::node {
 
@@ -25,8 +27,6 @@ class TopicCensus {
   using View = state::TopicsView::Viewer;
 
   struct Stored {
-    std::uint64_t live_bytes = 0;
-    std::uint64_t disk_bytes = 0;
     bool is_cut_short = false;
     // Only the topic that grows fastest has a rate.
     std::uint64_t growth_bytes_per_second = 0;
@@ -34,7 +34,8 @@ class TopicCensus {
 
   // Visits each partition once, and no consumer group. `stored` is in the order of the topics' names.
   TopicCensus(const state::Topics& topics, state::ConsumerGroups groups, const View& view,
-              std::vector<Stored> stored = {});
+              std::vector<Stored> stored = {},
+              std::shared_ptr<const storage::DiskReport> disk = std::make_shared<storage::DiskReport>());
 
   Cost cost() const;
   std::string text() const;
@@ -56,6 +57,7 @@ class TopicCensus {
   state::TopicsView view_;
   state::ConsumerGroups groups_;
   std::vector<Stored> stored_;
+  std::shared_ptr<const storage::DiskReport> disk_;
 };
 using LogCensus = TopicCensus;
 

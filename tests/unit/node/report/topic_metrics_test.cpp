@@ -53,6 +53,16 @@ TEST_F(LogMetrics, AddThePartsOfALogUp) {
   EXPECT_THAT(text, HasSubstr("\nbellwether_log_kept_messages{log=\"messages\"} 0\n"));
 }
 
+TEST_F(LogMetrics, AddUpTheSizesOfThePartitionsThatTheCleanerHasSeen) {
+  const auto partitions = make("orders", {1, 1, 1});
+  const auto disk = std::make_shared<storage::DiskReport>();
+  disk->partitions[partitions[0]] = {.live_bytes = 1, .disk_bytes = 10};
+  disk->partitions[partitions[2]] = {.live_bytes = 2, .disk_bytes = 20};
+  const std::string text = TopicCensus(topics, groups, view, {}, disk).text();
+  EXPECT_THAT(text, HasSubstr("\nbellwether_log_live_bytes{log=\"orders\"} 3\n"));
+  EXPECT_THAT(text, HasSubstr("\nbellwether_log_disk_bytes{log=\"orders\"} 30\n"));
+}
+
 TEST_F(LogMetrics, AReaderIsBehindByWhatItCanStillRead) {
   const auto partitions = make("orders", {10, 20, 30, 40});
   view.first_kept = [](PartitionId) { return Offset{4}; };
