@@ -102,10 +102,14 @@ service::Vitals MemberService::vitals() {
                           status_.links != nullptr && status_.links->cannot_connect_to(id),
                           status_.links != nullptr && status_.links->is_not_dialled_by(id)};
   }
+  // Adding up a topic's size visits all its partitions, and only the advice about a filling disk needs the sizes.
+  const bool needs_sizes = std::ranges::any_of(vitals.members, [this](const auto& member) {
+    return member.second.report.is_disk_nearly_full || !engine_.replica().peer(member.first).has_room;
+  });
   for (const auto& [name, topic] : logs_.logs().all()) {
     vitals.topics.push_back({.name = name,
                              .partitions = topic.partitions.size(),
-                             .live_bytes = logs_.usage_of(topic).live_bytes,
+                             .live_bytes = needs_sizes ? logs_.usage_of(topic).live_bytes : 0,
                              .retain_ms = topic.retain_ms,
                              .retain_bytes = topic.policy.retain_bytes.value_or(0),
                              .is_compacted = topic.policy.compacts,
