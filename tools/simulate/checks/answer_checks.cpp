@@ -54,10 +54,7 @@ void Checkers::on_denied(const Machine& machine, Tag tag) {
 }
 
 void Checkers::on_register_done(const RegisterDone& done) {
-  const auto index = number(done.producer) % state::producers_per_epoch;
-  if (index == 0 || index > history_.last() ||
-      done.producer != state::producer_id(history_.epoch_at(index), index) ||
-      !std::holds_alternative<RegisterProducer>(history_.entry(index).content)) {
+  if (!history_.has_registered(done.producer)) {
     throw Violation("P1: producer id " + std::to_string(number(done.producer)) +
                     " is not of a decided reg entry");
   }

@@ -8,6 +8,7 @@
 #include <variant>
 
 #include "base/little_endian.hpp"
+#include "checks/epoch_model.hpp"
 #include "records/builder.hpp"
 #include "world/violation.hpp"
 
@@ -242,20 +243,34 @@ void History::check_voters(const KnownMembers& before, const KnownMembers& now, 
   if (voters.empty()) throw Violation("I9: no voters left");
 }
 
+// In a dated epoch the entries count from the reset, and in an undated one from the beginning of the log.
+void History::advance_id(const EntryContent& content) {
+  ++last_id_;
+  const auto* reset = std::get_if<ResetCluster>(&content);
+  if (reset == nullptr) return;
+  const EpochModel epoch(reset->epoch);
+  if (epoch.first_id() < last_id_)
+    throw Violation("P1: a recovery gives out the ids of the former cluster again");
+  last_id_ = epoch.first_id() + (epoch.is_dated() ? 0 : last());
+}
+
 void History::decide(const EntryPtr& entry, Ballot leader) {
   entries_.push_back(entry);
   decided_in_.push_back(leader);
   After after = after_.back();
   auto logs = std::make_shared<LogModel>(*after.logs);
-  logs->follow(entry->content, LogId{number(state::producer_id(after.name->epoch, last()))});
+  advance_id(entry->content);
+  logs->follow(entry->content, LogId{last_id_});
   place_groups(last(), *entry, *logs);
   after.next_offset = logs->next_of_messages();
   after.logs = std::move(logs);
   if (std::holds_alternative<InitCluster>(entry->content) ||
       std::holds_alternative<ResetCluster>(entry->content))
     after.name = std::make_shared<const ClusterName>(name_after(*after.name, entry->content));
-  if (const auto* registration = std::get_if<RegisterProducer>(&entry->content))
-    producers_.add(state::producer_id(after.name->epoch, last()), last(), registration->owner);
+  if (const auto* registration = std::get_if<RegisterProducer>(&entry->content)) {
+    producers_.add(ProducerId{last_id_}, last(), registration->owner);
+    registered_.insert(ProducerId{last_id_});
+  }
   after.producers = producers_.size();
   after.table = bounds_are_in_reach_ ? std::make_shared<const ProducerTable>(producers_) : nullptr;
   after.keys = keys_.size();

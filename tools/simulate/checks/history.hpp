@@ -85,6 +85,8 @@ class History {
   bool knows_producer(ProducerId id, const ClientName& client = {}) const {
     return producers_.knows(id, client);
   }
+  // Returns true if a decided entry has registered a producer with this id (P1).
+  bool has_registered(ProducerId id) const { return registered_.contains(id); }
   std::uint64_t epoch_at(Index index) const { return after_[index].name->epoch; }  // after that entry
 
   // The next entry is decided. Checks I7 and I9.
@@ -105,6 +107,7 @@ class History {
     std::shared_ptr<const LogModel> logs;
   };
 
+  void advance_id(const EntryContent& content);
   void place_groups(Index index, const Entry& entry, LogModel& logs);
   void place_tag(Tag tag, const Group& group, const PlacedAppend& place);
   void place_of_producer(Index index, const LogModel::Placed& placed, const Group& group);
@@ -126,6 +129,9 @@ class History {
   // In which part each batch of a Kafka producer was stored last.
   std::map<Tag, PartId> numbered_;
   std::map<PartId, std::vector<StoredGroup>> batches_;
+  std::set<ProducerId> registered_;
+  // The last entry gives this id to the producer or topic that it creates.
+  std::uint64_t last_id_ = 0;
   std::set<Tag> denied_;
   std::set<NodeId> removed_;
   Index members_changed_at_ = 0;

@@ -126,10 +126,9 @@ void SessionChecks::look_at_own_end(const Machine& machine, const SessionId& ses
 
 void SessionChecks::apply(Index index, const Entry& entry) {
   const auto* commands = std::get_if<Commands>(&entry.content);
-  const auto* raise = std::get_if<RaiseLevel>(&entry.content);
-  if (raise != nullptr) level_ = std::max(level_, raise->level);
+  level_ = std::max(level_, level_raised_by(entry.content));
   if (std::holds_alternative<ResetCluster>(entry.content) && level_ >= state::store_level)
-    store_.pass_over_lost_revisions();
+    store_.pass_over_lost_revisions(std::get<ResetCluster>(entry.content));
   check_fenced(index, entry);
   if (commands == nullptr) return;
   const auto placed = placed_.find({index, entry.ballot});

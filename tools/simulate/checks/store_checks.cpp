@@ -51,7 +51,8 @@ void StoreChecks::on_entry(Index index, Ballot previous, const Entry& entry) {
   next->results.clear();
   next->level = std::max(next->level, level_raised_by(entry.content));
   if (next->level >= state::deletion_map_level) next->store.map_deletions();
-  if (is_reset && next->level >= state::store_level) next->store.pass_over_lost_revisions();
+  if (is_reset && next->level >= state::store_level)
+    next->store.pass_over_lost_revisions(std::get<ResetCluster>(entry.content));
   if (has_commands) next->results = next->store.run(entry);
   if (has_operations) next->store.run(*batch);
   check_growth(before->store, next->store);

@@ -6,15 +6,12 @@
 #include <utility>
 #include <variant>
 
+#include "checks/epoch_model.hpp"
 #include "world/violation.hpp"
 
 namespace bellwether::simulation {
 
-namespace {
-
-constexpr Revision lost_revisions = 1'000'000;
-
-}  // namespace
+namespace {}  // namespace
 
 const std::vector<KeyRange>& watched_ranges() {
   static const std::vector<KeyRange> ranges = {
@@ -370,8 +367,8 @@ void StoreModel::compact(Revision upto, command::Compact::Cause cause) {
   compacted_ = upto;
 }
 
-void StoreModel::pass_over_lost_revisions() {
-  revision_ += lost_revisions;
+void StoreModel::pass_over_lost_revisions(const ResetCluster& reset) {
+  revision_ = EpochModel(reset.epoch).revision_after(revision_);
   compact(revision_, command::Compact::Cause::purge);
 }
 

@@ -31,7 +31,7 @@ class StoreModel {
   void run(const Batch& batch) {
     for (const txn::PlacedOperation& placed : batch.operations) consumer_groups_.run(placed.operation);
   }
-  void pass_over_lost_revisions();  // KV13
+  void pass_over_lost_revisions(const ResetCluster& reset);  // KV13
   void map_deletions() { maps_deletions_ = true; }
 
   // Returns in which way the product's store differs, or an empty text.

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <variant>
 
+#include "checks/epoch_model.hpp"
 #include "world/violation.hpp"
 
 namespace bellwether::simulation {
@@ -14,9 +15,8 @@ std::map<std::string, TopicModel::Topic>::iterator TopicModel::topic_with(TopicI
 }
 
 void TopicModel::follow(const EntryContent& content, TopicId new_id) {
-  if (const auto* raise = std::get_if<RaiseLevel>(&content)) {
-    has_level_ = has_level_ || raise->level >= state::logs_level;
-  } else if (std::holds_alternative<Noop>(content)) {
+  has_level_ = has_level_ || level_raised_by(content) >= state::logs_level;
+  if (std::holds_alternative<Noop>(content)) {
     leaderships_ += has_level_ ? 1 : 0;
   } else if (const auto* set = std::get_if<SetLog>(&content)) {
     if (!has_level_) throw Violation("KV11: a log is made before the level is raised");
@@ -42,13 +42,20 @@ void TopicModel::follow(const EntryContent& content, TopicId new_id) {
     }
   } else if (const auto* batch = std::get_if<Batch>(&content)) {
     if (batch->step) follow(*batch->step);
-  } else if (std::holds_alternative<ResetCluster>(content)) {
-    leaderships_ += has_level_ ? 1'000 : 0;
-    for (auto& [id, partition] : partitions_) {
-      const Offset passed = id == messages_part ? 0 : 1'000'000;
-      partition.next += passed;
-      total_ += passed;
-    }
+  } else if (const auto* reset = std::get_if<ResetCluster>(&content)) {
+    skip_lost_offsets(*reset);
+  }
+}
+
+void TopicModel::skip_lost_offsets(const ResetCluster& reset) {
+  const EpochModel epoch(reset.epoch);
+  if (has_level_) leaderships_ = epoch.leaderships_after(leaderships_);
+  if (epoch.is_dated()) ++total_;
+  for (auto& [id, partition] : partitions_) {
+    if (id == messages_part) continue;
+    const Offset next = epoch.offset_after(partition.next);
+    total_ = epoch.is_dated() ? std::max(total_, next) : total_ + next - partition.next;
+    partition.next = next;
   }
 }
 

@@ -56,6 +56,7 @@ class TopicModel {
   };
 
   void follow(const PassStep& step);
+  void skip_lost_offsets(const ResetCluster& reset);
   void count_on(const Group& group);
   std::map<std::string, Topic>::iterator topic_with(TopicId id);
 

@@ -5,6 +5,7 @@
 #include <variant>
 
 #include "checks/archive_checks.hpp"
+#include "checks/epoch_model.hpp"
 #include "checks/failing.hpp"
 #include "protocol/byte_fields.hpp"
 #include "records/abort_filter.hpp"
@@ -119,7 +120,7 @@ void TransactionChecks::on_response(const Machine& machine, Tag client, Tag inte
     return;
   }
   const state::TransactionalId* id = state_.transactions().find(request.id);
-  if (id == nullptr || id->current.id / state::producers_per_epoch < state_.epoch()) return;
+  if (id == nullptr || id->current.id < EpochModel(state_.epoch()).first_id()) return;
   const bool is_fenced = done.status == txn::Status::fenced || done.status == txn::Status::unknown_id;
   if (is_fenced && request.producer == id->current) fail(machine, "TX2: fences the current producer");
   // An id that was forgotten and made anew has had no end.

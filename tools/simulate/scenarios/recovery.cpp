@@ -289,8 +289,9 @@ void a_recovered_cluster_can_be_recovered_again(const Life& life) {
   for (const NodeId id : former.others(survivor)) former.cluster.start(id);
   last.expect_progress(10);
   former.expect_progress(20);
-  last.expect(last.cluster.history().epoch_at(last.cluster.history().last()) == 2,
-              "it is the second recovery");
+  const std::uint64_t epoch = last.cluster.history().epoch_at(last.cluster.history().last());
+  last.expect(epoch == last.cluster.shape.identity.epoch && epoch > next.cluster.shape.identity.epoch,
+              "the second recovery has a later epoch");
 }
 
 }  // namespace

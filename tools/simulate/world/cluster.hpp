@@ -244,7 +244,7 @@ class Cluster {
   };
 
   Cluster(const Shape& shape, std::shared_ptr<World> world, std::uint64_t seed);
-  static Shape shape_after_recovery(Cluster& former);
+  static Shape shape_after_recovery(Cluster& former, NodeId survivor);
   void write_initial_log();
   replication::Options options_of(const Machine& machine) const;
   std::uint64_t wall_ms(const Machine& machine) const {

@@ -1,8 +1,10 @@
 // A stopped node becomes a cluster of its own, as the operator's command makes it (consensus.md F1 to F3).
 #include <algorithm>
+#include <array>
 #include <utility>
 
 #include "replication/reset.hpp"
+#include "state/epochs.hpp"
 #include "world/byte_disk.hpp"
 #include "world/cluster.hpp"
 #include "world/violation.hpp"
@@ -24,15 +26,27 @@ std::map<PartId, Offset> firsts_after_cleaning(const History& former, Index clea
   return firsts;
 }
 
+// Old logs keep their meaning, so in some runs an older release makes the first recoveries, with undated epochs.
+// Otherwise the command waits until its clock has passed the survivor's counters.
+std::uint64_t epoch_after_recovery(const Shape& former, const replication::StableState& log, Ticks now) {
+  constexpr std::array<std::uint64_t, 5> undated_recoveries = {0, 1, 0, 2, 0};
+  if (former.identity.epoch < undated_recoveries.at(former.life.seed % undated_recoveries.size()))
+    return former.identity.epoch + 1;
+  constexpr std::uint64_t year_2027_ms = 1'798'761'600'000;
+  const std::uint64_t reached_ms = replication::time_reached_by_counters(
+      replication::tail_state_of(log), log.decided_state().store().revision());
+  return std::max<std::uint64_t>(year_2027_ms + now, reached_ms + 1);
+}
+
 }  // namespace
 
-Shape Cluster::shape_after_recovery(Cluster& former) {
+Shape Cluster::shape_after_recovery(Cluster& former, NodeId survivor) {
   Shape shape = former.shape;
   Identity& identity = shape.identity;
   identity.former.push_back(identity.cluster);
   identity.cluster = "recovered-" + std::to_string(++former.world_->last_cluster);
   identity.key = "a secret of " + identity.cluster;
-  ++identity.epoch;
+  identity.epoch = epoch_after_recovery(former.shape, former.machine(survivor).disk.stable(), former.now());
   return shape;
 }
 
@@ -43,16 +57,16 @@ bool Cluster::can_recover(NodeId id) const {
 }
 
 Cluster::Cluster(Cluster& former, NodeId survivor)
-    : Cluster(shape_after_recovery(former), former.world_, former.random.next()) {
+    : Cluster(shape_after_recovery(former, survivor), former.world_, former.random.next()) {
   Machine& old = former.machine(survivor);
   Disk disk = old.disk;
   former.tell([&] {
     return "node " + text(survivor) + " becomes cluster " + shape.identity.cluster + ": " + text(disk);
   });
-  const auto reset =
-      replication::reset_for(disk.stable(), survivor, former.shape.identity.cluster, shape.identity.cluster,
-                             old.bytes && old.bytes->has_file(".manifest"));
+  auto reset = replication::reset_for(disk.stable(), survivor, former.shape.identity.cluster,
+                                      shape.identity.cluster, old.bytes && old.bytes->has_file(".manifest"));
   if (!reset) former.fail("F1: " + reset.error().what);
+  if (state::is_dated(shape.identity.epoch)) replication::set_dated_epoch(*reset, shape.identity.epoch);
   const Index cleaned_at = old.bytes ? old.bytes->stored_cleaned_at() : 0;
   // In this case the operator's command warns of missing messages.
   const bool is_cleaned_beyond_log = cleaned_at > disk.stable().last();
