@@ -85,6 +85,7 @@ void Session::close() {
   watch_timer_.cancel();
   multiplexer_.drop_calls();
   memory_.hold(0);
+  upload_.reset();
   share_.reset();
   admitted_.notify();
   place.reset();
@@ -108,6 +109,8 @@ asio::awaitable<void> Session::read_loop() {
     if (!turn_.take()) co_await turn_.wait();
     if (is_open_ && multiplexer_.input_bytes() >= limits::admitted_from_bytes) co_await wait_for_admission();
     goes_on = is_open_ && read(taken);
+    std::error_code ignored;
+    if (upload_ && socket_.socket().available(ignored) == 0) upload_.reset();
   }
   close();
 }
@@ -117,7 +120,7 @@ asio::awaitable<void> Session::wait_for_admission() {
   auto& admission = memory_.admission(transport::MemoryShare::key_writes, socket_.get_executor());
   const auto notify = [this] { admitted_.notify(); };
   if (!share_) share_.emplace(admission, notify);
-  if (share_->is_waiting()) co_return;
+  if (share_->is_waiting() || upload_) co_return;
   bool is_late = false;
   std::optional<Deadline> deadline;
   const auto next_notice = [&] {
@@ -131,13 +134,12 @@ asio::awaitable<void> Session::wait_for_admission() {
   };
   share_->request(limits::stream_window_bytes);
   while (is_open_ && !is_late && share_->is_waiting()) co_await next_notice();
-  // Slow uploads let others in. So an admitted one still pauses while whole messages fill the share.
-  while (is_open_ && !is_late) {
-    transport::Admission::Share gate(admission, notify);
-    gate.hold_when_possible(0);
-    if (!gate.is_waiting()) break;
-    co_await next_notice();
-  }
+  if (!is_open_ || is_late) co_return;
+  // Slow uploads let others in, also when the node itself is slow. If all of them were then read in turns, their
+  // unfinished messages would exceed the memory budget. So only as many are read at once as fit into the share.
+  upload_.emplace(admission, notify);
+  upload_->hold_when_possible(limits::stream_window_bytes);
+  while (upload_ && !is_late && upload_->is_waiting()) co_await next_notice();
 }
 
 // An idle connection has room for a small call alone. It could do without if it waited first and read then, but a socket on which
@@ -168,6 +170,7 @@ bool Session::read(std::size_t taken) {
   const bool has_read_message =
       multiplexer_.input_bytes() < std::max(input_before, limits::admitted_from_bytes);
   if (share_) share_->update(multiplexer_.unanswered_bytes(), has_read_message);
+  if (has_read_message) upload_.reset();
   memory_.moved();
   flush();
   if (multiplexer_.owes_ping() && watched_until_ > last_input_ + limits::ping_owed_max) watch_timer_.cancel();

@@ -74,6 +74,8 @@ class Session : public transport::Session, public std::enable_shared_from_this<S
   transport::Wakeup admitted_{socket_.get_executor()};
   // The share exists from the first large message on.
   std::optional<transport::Admission::Share> share_;
+  // The connection reserves memory for a whole message here, for as long as more of it waits in the socket.
+  std::optional<transport::Admission::Share> upload_;
   std::shared_ptr<Sessions> sessions_;
 
   Clock::time_point last_input_ = Clock::now();

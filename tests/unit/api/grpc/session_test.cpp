@@ -25,6 +25,7 @@ class Http2Session : public testing::Test {
     tcp::socket socket;
     std::weak_ptr<void> place;
     std::shared_ptr<transport::Session> session;
+    std::string unsent;
     bool is_eof = false;
   };
 
@@ -68,6 +69,17 @@ class Http2Session : public testing::Test {
       io.run_one_for(5ms);
     }
     return true;
+  }
+  // Keeps all sockets full, and then runs one of the node's handlers.
+  void step_all(const std::vector<std::unique_ptr<Connection>>& connections) {
+    for (const auto& connection : connections) {
+      std::error_code error;
+      connection->unsent += connection->client.output();
+      connection->unsent.erase(0, connection->socket.write_some(asio::buffer(connection->unsent), error));
+      move(*connection);
+    }
+    io.restart();
+    io.run_one_for(5ms);
   }
   void TearDown() override {
     for (int i = 0; i < 100; ++i) {
@@ -221,6 +233,34 @@ TEST_F(Http2Session, WhatItHoldsCountsAndTheStalestGivesWay) {
   EXPECT_GT(memory->held_bytes(), 1'000'000U);
   second->session->close();
   EXPECT_EQ(memory->held_bytes(), 0U);
+}
+
+// On a busy machine all uploads became overdue, were read in turns, and exceeded the budget before any was complete.
+TEST_F(Http2Session, OverdueUploadsAreCompletedWithinTheBudget) {
+  constexpr std::size_t clients = 12, first_bytes = 100'000;
+  constexpr std::int32_t stream = 1;
+  limits.clients_bytes_max = 8'000'000;
+  const std::string message = message_of(std::string(1'000'000, 'x'));
+  std::vector<std::unique_ptr<Connection>> connections;
+  while (connections.size() < clients) {
+    connections.push_back(connect());
+    connections.back()->client.call("/test/Echo", message.substr(0, first_bytes));
+  }
+  // Time itself is the condition: the admitted uploads double every 500 ms.
+  const auto all_admitted = std::chrono::steady_clock::now() + 1700ms;
+  while (std::chrono::steady_clock::now() < all_admitted) step_all(connections);
+  for (const auto& connection : connections) {
+    connection->client.send(stream, message.substr(first_bytes));
+    connection->client.end(stream);
+  }
+  for (const auto& connection : connections) {
+    const auto& response = connection->client.answers[stream];
+    while (!response.is_over && !connection->place.expired() &&
+           std::chrono::steady_clock::now() < all_admitted + 60s)
+      step_all(connections);
+    EXPECT_EQ(response.body.size(), message.size());
+    connection->session->close();
+  }
 }
 
 }  // namespace
