@@ -1,6 +1,7 @@
 """Named logs and readers come back from a backup and from a forced recovery, and no offset is used twice (LG13)."""
 import http.client
 import json
+import time
 from typing import Any
 
 from backup_test import BackupTest
@@ -9,6 +10,7 @@ from harness.waiting import until
 from kafka_test import OUT_OF_ORDER, Client, part_in
 from small_kafka import batch
 from small_kafka_groups import OFFSET_FETCH
+from typing_mistakes_test import at_terminal
 
 
 def call(node: Node, method: str, path: str, body: str = "") -> list[Any]:
@@ -114,6 +116,19 @@ class LogsRestored(BackupTest):
                 self.assertEqual([end, end + 1, end, -OUT_OF_ORDER],
                                  produce(node, topic, sequence, sequence + 1, sequence, sequence + 3))
                 ends[topic] += 2
+
+    def test_the_loss_by_retention_is_called_a_bound_if_the_cut_lies_between_two_gaps(self) -> None:
+        [node] = self.cluster.start(1)
+        call(node, "POST", "topics/orders/messages", "old")
+        cut = time.time()
+        # The cut moves by the time that bellwetherctl takes to start, so the next message has to be clearly younger.
+        until(lambda: time.time() > cut + 3, "the first message has aged")
+        for name, estimate in (("first", "about 1 of the 2"), ("second", "up to 3 of the 3")):
+            self.back_up(node, folder=self.folder.with_name(name))
+            node = self.restore(folder=self.folder.with_name(name))
+            call(node, "POST", "topics/orders/messages", "new")
+            age = f"{int(1000 * (time.time() - cut))}ms"
+            self.assertIn(estimate, at_terminal(self.cluster, node, "n", "topic", "orders", "--retention", age))
 
     def test_a_survivor_has_all_logs_and_readers(self) -> None:
         self.cluster.start(2)

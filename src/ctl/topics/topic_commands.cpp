@@ -118,8 +118,14 @@ Offset first_younger(const Options& options, const std::string& path, const Json
   return (message.contains("offset") ? message.at("offset") : partition.at("next")).get<Offset>();
 }
 
+struct RetentionLoss {
+  std::uint64_t messages = 0;
+  // If restores have skipped offsets on both sides of the cut, all messages of that partition count.
+  bool is_upper_bound = false;
+};
+
 // Estimates how many messages the change deletes. For a size it assumes that all messages are equally large.
-std::uint64_t messages_lost_by(const Options& options, const std::string& path, const Json& stored,
+RetentionLoss messages_lost_by(const Options& options, const std::string& path, const Json& stored,
                                const Json& change) {
   Json changed = stored;
   changed.update(change);
@@ -128,9 +134,10 @@ std::uint64_t messages_lost_by(const Options& options, const std::string& path, 
                                                          : number_at(topic, name).value_or(UINT64_MAX);
   };
   const auto messages = stored.at("messages").get<std::uint64_t>();
-  if (messages == 0) return 0;
+  if (messages == 0) return {};
   const auto message_bytes = std::max<std::uint64_t>(1, stored.at("bytes").get<std::uint64_t>() / messages);
   std::uint64_t lost = 0;
+  bool is_upper_bound = false;
   for (const Json& partition : stored.at("offsets")) {
     const auto first = partition.at("first").get<Offset>();
     const auto next = partition.at("next").get<Offset>();
@@ -141,12 +148,13 @@ std::uint64_t messages_lost_by(const Options& options, const std::string& path, 
       const Offset cut = std::clamp(first_younger(options, path, partition, age_ms), first, next);
       // The count is taken on the side of the cut where no restore has skipped offsets.
       kept = next - cut <= held ? next - cut : held - std::min(held, cut - first);
+      is_upper_bound = is_upper_bound || std::min(next - cut, cut - first) > held;
     }
     if (const auto bytes = limit(changed, "retention_bytes"); bytes < limit(stored, "retention_bytes"))
       kept = std::min(kept, bytes / message_bytes);
     lost += held - kept;
   }
-  return std::min(lost, messages);
+  return {std::min(lost, messages), is_upper_bound};
 }
 
 bool is_change_meant(const Options& options, const std::string& path, const Result<Json>& topic,
@@ -163,10 +171,11 @@ bool is_change_meant(const Options& options, const std::string& path, const Resu
       !is_meant(options, "Of the " + cell(*topic, "messages") + " messages of " + cell(*topic, "name") +
                              ", compaction keeps only the last of each key. Go on?"))
     return false;
-  const std::uint64_t lost = messages_lost_by(options, path, *topic, change);
-  return lost == 0 || is_meant(options, "This retention deletes about " + std::to_string(lost) + " of the " +
-                                            cell(*topic, "messages") + " messages of " +
-                                            cell(*topic, "name") + ". Go on?");
+  const auto [lost, is_upper_bound] = messages_lost_by(options, path, *topic, change);
+  const std::string amount = (is_upper_bound ? "up to " : "about ") + std::to_string(lost);
+  return lost == 0 ||
+         is_meant(options, "This retention deletes " + amount + " of the " + cell(*topic, "messages") +
+                               " messages of " + cell(*topic, "name") + ". Go on?");
 }
 
 // Returns "billing 3, audit 0" for the first few consumer groups of the topic.

@@ -50,10 +50,14 @@ const inWords = ({ format, unset = "default" }, value) => (value === null ? unse
 
 async function lossByRetention(topic, ms) {
   const kept = await offsetsAt(topic.name, { since: `${ms}ms` });
-  // The count is taken on the side of the cut where no restore has skipped offsets.
-  const before = (cut, { first, next, messages = next - first }) => (next - cut <= messages ? messages - (next - cut) : cut - first);
-  const lost = topic.offsets.reduce((total, partition, i) => total + Math.max(before(kept[i], partition), 0), 0);
-  return ` That is now about ${count(Math.min(lost, topic.messages))} of ${plural(topic.messages, "message")}.`;
+  let lost = 0, precision = "about";
+  topic.offsets.forEach(({ first, next, messages = next - first }, i) => {
+    // The count is taken on the side of the cut where no restore has skipped offsets. If both sides have a gap, all messages count.
+    const before = Math.max(kept[i] - first, 0), after = next - kept[i];
+    lost += after <= messages ? messages - after : Math.min(before, messages);
+    if (Math.min(before, after) > messages) precision = "up to";
+  });
+  return ` That is now ${precision} ${count(Math.min(lost, topic.messages))} of ${plural(topic.messages, "message")}.`;
 }
 
 const change = (topic, setting) => openDialog({
