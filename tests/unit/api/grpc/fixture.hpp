@@ -23,7 +23,7 @@
 namespace bellwether::grpc {
 
 // /test/Echo answers each message with the same, /test/Hold with nothing until the test does, /test/Pour with messages of
-// 10,000 bytes for as long as there is room, and /test/Deny with an error.
+// 10,000 bytes for as long as there is room, and /test/Deny with an error. /test/Sink only succeeds at the end.
 class TestService : public Service {
  public:
   class TestHandler : public Handler {
@@ -42,7 +42,7 @@ class TestService : public Service {
     }
     void on_end() override {
       ++service_.ends;
-      if (call_.request().path == "/test/Echo") call_.finish({});
+      if (call_.request().path == "/test/Echo" || call_.request().path == "/test/Sink") call_.finish({});
     }
     void on_room() override {
       if (call_.request().path != "/test/Pour") return;

@@ -244,7 +244,7 @@ TEST_F(Http2Session, OverdueUploadsAreCompletedWithinTheBudget) {
   std::vector<std::unique_ptr<Connection>> connections;
   while (connections.size() < clients) {
     connections.push_back(connect());
-    connections.back()->client.call("/test/Echo", message.substr(0, first_bytes));
+    connections.back()->client.call("/test/Sink", message.substr(0, first_bytes));
   }
   // Time itself is the condition: the admitted uploads double every 500 ms.
   const auto all_admitted = std::chrono::steady_clock::now() + 1700ms;
@@ -258,9 +258,10 @@ TEST_F(Http2Session, OverdueUploadsAreCompletedWithinTheBudget) {
     while (!response.is_over && !connection->place.expired() &&
            std::chrono::steady_clock::now() < all_admitted + 60s)
       step_all(connections);
-    EXPECT_EQ(response.body.size(), message.size());
+    EXPECT_FALSE(connection->place.expired());
     connection->session->close();
   }
+  EXPECT_EQ(finished, std::vector<std::string>(clients, "test/Sink OK"));
 }
 
 }  // namespace
