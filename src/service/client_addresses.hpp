@@ -6,8 +6,6 @@
 #include <map>
 #include <string>
 
-#include "service/service.hpp"
-
 namespace bellwether::service {
 
 struct ClientOrigin {
@@ -27,23 +25,5 @@ struct ShownAddresses {
     return found == replaced.end() ? advertised : found->second;
   }
 };
-
-// A Service may implement this interface, too. The defaults show every client the advertised addresses.
-class ClientAddresses {
- public:
-  virtual ~ClientAddresses() = default;
-
-  virtual ShownAddresses shown_to(const ClientOrigin&) { return {}; }
-  // Kafka's clients do not say what they have dialled, so a node with --dev learns it from requests for /readyz.
-  virtual void on_readiness_probe(const ClientOrigin&) {}
-  // Returns what the last such request from this IP address has dialled, or an empty string.
-  virtual std::string mapped_address(const std::string& /*ip*/) const { return {}; }
-};
-
-inline ClientAddresses& client_addresses_of(Service& service) {
-  static ClientAddresses advertised_only;
-  auto* own = dynamic_cast<ClientAddresses*>(&service);
-  return own != nullptr ? *own : advertised_only;
-}
 
 }  // namespace bellwether::service

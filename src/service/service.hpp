@@ -16,6 +16,7 @@
 #include "base/lifetime.hpp"
 #include "protocol/error_code.hpp"
 #include "protocol/packets.hpp"
+#include "service/client_addresses.hpp"
 #include "service/problems.hpp"
 #include "service/rights.hpp"
 #include "service/sync_state.hpp"
@@ -73,6 +74,13 @@ class Service {
   virtual Vitals vitals() { return {}; }
   // Returns the name that Consul's clients know this cluster by, in lower case.
   virtual std::string datacenter() const { return "dc1"; }
+
+  // By default every client is shown the advertised addresses.
+  virtual ShownAddresses addresses_for(const ClientOrigin& /*client*/) { return {}; }
+  // Kafka's clients do not say what they have dialled, so a node with --dev learns it from requests for /readyz.
+  virtual void on_readiness_probe(const ClientOrigin& /*client*/) {}
+  // Returns what the last such request from this IP address has dialled, or an empty string.
+  virtual std::string mapped_address(const std::string& /*ip*/) const { return {}; }
   // Whether that is the host of a member, or another name of this node; whatever the case of its letters.
   virtual bool is_known_as(std::string_view host) = 0;
   virtual std::string metrics() { return {}; }  // Prometheus' text format, version 0.0.4

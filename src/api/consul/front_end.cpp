@@ -82,8 +82,7 @@ void run_txn(service::StoreService& service, const std::shared_ptr<const Txn>& t
 }
 
 service::ShownAddresses addresses_for(service::Service& service, const http::Request& request) {
-  return service::client_addresses_of(service).shown_to(
-      {request.client, std::string(request.header("host"))});
+  return service.addresses_for({request.client, std::string(request.header("host"))});
 }
 
 }  // namespace

@@ -66,8 +66,7 @@ void ClusterCalls::member_list(const Ptr<etcdserverpb::MemberListRequest>&, cons
     etcdserverpb::MemberListResponse response;
     fill_header(*response.mutable_header(), asker, store.revision);
     const std::string scheme = asker.is_by_tls ? "https://" : "http://";
-    const service::ShownAddresses shown =
-        service::client_addresses_of(service_).shown_to(asker.reply->origin);
+    const service::ShownAddresses shown = service_.addresses_for(asker.reply->origin);
     for (const MemberStatus& one : known->members) {
       etcdserverpb::Member& member = *response.add_members();
       member.set_id(number(one.id));

@@ -71,7 +71,7 @@ std::size_t bytes_to_admit(const Request& head, bool is_for_keys) {
 }
 
 void note_probe(service::Service& service, const std::string& ip, const Request& request) {
-  service::client_addresses_of(service).on_readiness_probe({ip, std::string(request.header("host"))});
+  service.on_readiness_probe({ip, std::string(request.header("host"))});
 }
 
 }  // namespace

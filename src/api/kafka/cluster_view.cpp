@@ -7,7 +7,6 @@
 #include <variant>
 
 #include "records/fields.hpp"
-#include "service/client_addresses.hpp"
 #include "service/topic_service.hpp"
 #include "transport/address.hpp"
 
@@ -80,8 +79,7 @@ bool is_broker(const MemberStatus& member, const service::TopicService::MemberSt
 std::string broker_address(const RequestContext& context, const MemberStatus& member,
                            const service::TopicService::MemberState& state) {
   if (!context.client().is_inside && !state.outside_address.empty()) return state.outside_address;
-  const std::string mapped =
-      service::client_addresses_of(context.service()).mapped_address(context.client().host);
+  const std::string mapped = context.service().mapped_address(context.client().host);
   return mapped.empty() ? member.address : mapped;
 }
 

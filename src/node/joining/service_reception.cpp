@@ -59,7 +59,7 @@ Subscription ServiceReception::when_member(std::function<void()> joined) {
   return kept;
 }
 
-service::ShownAddresses ServiceReception::shown_to(const service::ClientOrigin& client) {
+service::ShownAddresses ServiceReception::addresses_for(const service::ClientOrigin& client) {
   if (member_ == nullptr) return {};
   const Packet listed = member_->members();
   std::vector<PublishedAddresses::OfMember> all;

@@ -18,7 +18,7 @@
 
 namespace bellwether::node {
 
-class ServiceReception : public service::Service, public service::ClientAddresses {
+class ServiceReception : public service::Service {
  public:
   ServiceReception(Metrics& metrics, std::vector<std::string> own_names, const Options& options)
       : metrics_(metrics),
@@ -70,7 +70,7 @@ class ServiceReception : public service::Service, public service::ClientAddresse
   service::LogService* logs() override { return member_ == nullptr ? nullptr : member_->logs(); }
   Subscription when_member(std::function<void()> joined) override;
 
-  service::ShownAddresses shown_to(const service::ClientOrigin& client) override;
+  service::ShownAddresses addresses_for(const service::ClientOrigin& client) override;
   void on_readiness_probe(const service::ClientOrigin& client) override {
     addresses_.on_readiness_probe(client);
   }
