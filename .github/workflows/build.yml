@@ -1,5 +1,5 @@
 # Runs the tests for each push and pull request. For a tag vVERSION it also publishes the image, the archives and the Debian
-# packages, each for amd64 and arm64.
+# packages, each for amd64 and arm64. The repository variable IMAGE_REGISTRY has to name the host of GitHub's container registry.
 name: build
 
 on: [push, pull_request]
@@ -34,6 +34,11 @@ jobs:
         run: |
           version=$(sed -n 's/^#define BELLWETHER_VERSION_[A-Z]* //p' include/bellwether/version.hpp | paste -sd .)
           [ "$GITHUB_REF_NAME" = "v$version" ] || { echo "::error::The tag has to be v$version, as in version.hpp."; exit 1; }
+      - name: Check that the image has a registry
+        if: vars.IMAGE_REGISTRY == ''
+        run: |
+          echo "::error::Set the repository variable IMAGE_REGISTRY to the host of GitHub's container registry."
+          exit 1
 
   archives:
     needs: version
@@ -104,14 +109,14 @@ jobs:
       - uses: docker/setup-buildx-action@v4
       - uses: docker/login-action@v4
         with:
-          registry: ghcr.io
+          registry: ${{ vars.IMAGE_REGISTRY }}
           username: ${{ github.actor }}
           password: ${{ github.token }}
       # This action lowercases the name, and adds the tag `latest`.
       - uses: docker/metadata-action@v6
         id: image
         with:
-          images: ghcr.io/${{ github.repository }}
+          images: ${{ vars.IMAGE_REGISTRY }}/${{ github.repository }}
           tags: type=semver,pattern={{version}}
       - uses: docker/build-push-action@v7
         with:
