@@ -44,6 +44,8 @@ inline Result<void> apply_dev_variable(const settings::Environment& environment,
     return {};
   }
   if (!taken) return failure(std::errc::invalid_argument, "BELLWETHER_DEV: " + taken.error().what);
+  options.warnings.emplace_back(
+      "BELLWETHER_DEV is set: this node joins no cluster, and deletes its data when it stops");
   options.is_dev = true;
   return {};
 }

@@ -47,6 +47,7 @@ TEST_F(OptionsTest, TheDevVariableConfiguresAContainer) {
   variables_ = {{"BELLWETHER_DEV", "true"}, {"BELLWETHER_BIND", "0.0.0.0:7"}};
   EXPECT_TRUE(good({}).is_dev);
   EXPECT_EQ(good({}).advertise, "127.0.0.1:7");
+  EXPECT_THAT(good({}).warnings, testing::Contains(HasSubstr("deletes its data")));
   variables_["BELLWETHER_DEV"] = "perhaps";
   EXPECT_THAT(bad({}), HasSubstr("BELLWETHER_DEV: "));
   variables_["BELLWETHER_DEV"] = "false";
