@@ -129,7 +129,7 @@ asio::awaitable<MemberConnection::Pointer> LeaderFinder::follow(std::string addr
 // published port or a tunnel, only the id tells whether the member is the leader that it names.
 asio::awaitable<std::string> LeaderFinder::next_address(MemberConnection::Pointer member, LeaderInfo leader) {
   const std::string dialled = member->address();
-  if (leader.address == dialled && cluster_.empty()) co_return dialled;
+  if (leader.address == dialled && members_.cluster().empty()) co_return dialled;
   const std::optional<StatusAnswer> status = co_await identify(member);
   if (!status) co_return std::string();
   if (status->id == leader.id) co_return dialled;
@@ -139,8 +139,9 @@ asio::awaitable<std::string> LeaderFinder::next_address(MemberConnection::Pointe
     why_ = dialled + " is a follower, and the leader, member " + std::to_string(number(leader.id)) +
            ", cannot be reached at " + next + tunnel_advice;
   }
-  if (next == dialled) co_return std::string();
-  co_return next;
+  if (next != dialled) co_return next;
+  member->note_useless();
+  co_return std::string();
 }
 
 // Returns nullopt, and notes why, if the member does not respond or belongs to another cluster.
@@ -154,8 +155,8 @@ asio::awaitable<std::optional<StatusAnswer>> LeaderFinder::identify(MemberConnec
     co_return std::nullopt;
   }
   if (members_.is_seed(dialled)) {
-    if (!cluster_.empty() || !is_advertised(dialled, status->members)) cluster_ = status->cluster;
-  } else if (!cluster_.empty() && !is_of_cluster(*status, cluster_)) {
+    if (!members_.cluster().empty() || !is_advertised(dialled, status->members)) members_.expect_cluster(status->cluster);
+  } else if (!members_.cluster().empty() && !is_of_cluster(*status, members_.cluster())) {
     why_ = "from this machine " + dialled + " leads to another cluster" + tunnel_advice;
     members_.doubt(dialled);
     co_return std::nullopt;

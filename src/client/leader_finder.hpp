@@ -68,9 +68,6 @@ class LeaderFinder {
   std::function<void(const std::string&)> on_waiting_;
   std::string reason_;  // the last one told
   Ballot ballot_;
-  // This is the cluster of the seeds, once one of them has turned out to be no advertised address. An advertised address
-  // such as 127.0.0.1:8001 may then lead to another cluster.
-  std::string cluster_;
   bool is_stopped_ = false;
   bool reached_ = false;             // some member has answered, ever
   bool answered_ = false;            // some member answered in this round

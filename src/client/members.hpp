@@ -37,13 +37,18 @@ class Members {
   const Routes& routes() const { return *routes_; }
   // Returns the argument if it has no route.
   std::string route_to(const std::string& advertised) const;
+  // This is the cluster of the seeds, once one of them has turned out to be no advertised address. An advertised address
+  // such as 127.0.0.1:8001 may then lead to another cluster.
+  const std::string& cluster() const { return *cluster_; }
+  void expect_cluster(const std::string& id) { *cluster_ = id; }
 
  private:
   std::vector<std::string> with_routes(const std::vector<std::string>& addresses) const;
   void add(const std::string& address);
 
-  // Copies share the routes, so that the library's producers and consumers learn them for the whole client.
+  // Copies share these two, so that the library's producers and consumers learn them for the whole client.
   std::shared_ptr<Routes> routes_ = std::make_shared<Routes>();
+  std::shared_ptr<std::string> cluster_ = std::make_shared<std::string>();
   std::vector<std::string> seeds_;
   std::vector<std::string> by_hope_;
 };

@@ -65,7 +65,7 @@ asio::awaitable<bool> RivalWatch::has_rival_by(std::string member) {
   if (stopped_ || !answer) co_return false;
   const auto* known = std::get_if<LeaderAnswer>(&*answer);
   if (known == nullptr || !known->leader) co_return false;
-  if (known->leader->address == leader_ || known->ballot <= ballot_) co_return false;
+  if (members_.route_to(known->leader->address) == leader_ || known->ballot <= ballot_) co_return false;
   stop();
   on_rival_(known->leader->address);
   co_return true;

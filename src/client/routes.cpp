@@ -23,15 +23,20 @@ std::string source_of_routes(const std::string& dialled, const std::vector<Membe
   return source;
 }
 
-asio::awaitable<std::vector<std::string>> ask_for_peers(std::string address) {
+// A member that refuses the dialled host would do so again, so the advertised addresses count as its response.
+asio::awaitable<std::vector<std::string>> ask_for_peers(std::string address,
+                                                        std::vector<MemberStatus> listed) {
   const auto executor = co_await asio::this_coro::executor;
   HttpConnection connection(executor, std::move(address));
   const Result<void> opened = co_await connection.open(peers_within);
   if (!opened) co_return std::vector<std::string>();
   const HttpCall call{.target = "/v1/status/peers"};
   const Result<HttpAnswer> response = co_await connection.ask(call, peers_within);
-  if (!response || response->status != 200) co_return std::vector<std::string>();
-  co_return addresses_of_peers(response->body);
+  if (!response || response->status >= 500) co_return std::vector<std::string>();
+  if (response->status == 200) co_return addresses_of_peers(response->body);
+  std::vector<std::string> advertised(listed.size());
+  std::ranges::transform(listed, advertised.begin(), &MemberStatus::address);
+  co_return advertised;
 }
 
 }  // namespace
@@ -54,21 +59,20 @@ std::vector<std::string> addresses_of_peers(const std::string& body) {
 }
 
 asio::awaitable<void> learn_routes(Members* members, std::string dialled, std::vector<MemberStatus> listed) {
+  // The route to a single member was only a guess, since a load balancer may now lead to the others, too.
+  if (listed.size() > 1 && members->routes().by_advertised.size() == 1) members->use({});
   if (listed.empty() || is_advertised(dialled, listed)) co_return;
   Members::Routes routes;
   routes.source = source_of_routes(dialled, listed);
   if (routes.source == members->routes().source) co_return;
   std::vector<std::string> peers(1, dialled);
-  if (listed.size() > 1) peers = co_await ask_for_peers(dialled);
+  if (listed.size() > 1) peers = co_await ask_for_peers(dialled, listed);
   // Both lists are in the order of the ids.
   if (peers.size() != listed.size()) co_return;
-  // A member of an older release, or one that has just started, may lack a route that another member has told. The route
-  // to a single member was only a guess, and is not kept.
-  const bool keeps_known = members->routes().by_advertised.size() > 1;
+  // A member of an older release, or one that has just started, may lack a route that another member has told.
   for (std::size_t at = 0; at < peers.size(); ++at) {
     const std::string& advertised = listed[at].address;
-    const std::string route =
-        peers[at] == advertised && keeps_known ? members->route_to(advertised) : peers[at];
+    const std::string route = peers[at] == advertised ? members->route_to(advertised) : peers[at];
     routes.by_advertised[advertised] = route;
     routes.are_proven = routes.are_proven || transport::is_same_address(route, dialled);
   }

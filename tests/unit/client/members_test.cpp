@@ -40,6 +40,13 @@ TEST(Members, ProvenRoutesReplaceTheAdvertisedAddressesInEveryCopy) {
   EXPECT_THAT(members.candidates(), testing::ElementsAre("gate:2", "gate:1"));
 }
 
+TEST(Members, EveryCopyExpectsTheSameClusterWhateverTheRoutes) {
+  Members members({"tunnel:1"});
+  Members(members).expect_cluster("owls");
+  members.use({});
+  EXPECT_EQ(members.cluster(), "owls");
+}
+
 TEST(Members, AdvertisedAddressesStayAfterRoutesThatAreNotProven) {
   Members members({"alias:1"});
   members.use({{{"a:1", "gate:1"}}, false, ""});
