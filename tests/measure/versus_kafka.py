@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """Bellwether beside Apache Kafka: three nodes each on loopback, in turns, with the same clients.
 
-Needs Java, Maven, a C compiler, librdkafka 2.2 or newer with its headers, and 15 GB below TMPDIR.
-All loads together take about 45 minutes. docs/internals/measuring.md describes the method."""
+Needs Java, Maven, a C compiler, librdkafka 2.2 or newer with its headers, and 20 GB below TMPDIR.
+All loads together take about two hours. docs/internals/measuring.md describes the method."""
 import argparse
 import collections
 import contextlib

@@ -1,4 +1,4 @@
-// bench/report.hpp: what a run found, for people and for programs. docs/internals/benchmarks.md describes the JSON: fields may be
+// bench/report.hpp: what a run found, for people and for programs. docs/internals/measuring.md describes the JSON: fields may be
 // added, none changes its meaning.
 // Threads: pure.
 #pragma once
