@@ -155,7 +155,8 @@ asio::awaitable<std::optional<StatusAnswer>> LeaderFinder::identify(MemberConnec
     co_return std::nullopt;
   }
   if (members_.is_seed(dialled)) {
-    if (!members_.cluster().empty() || !is_advertised(dialled, status->members)) members_.expect_cluster(status->cluster);
+    if (!members_.cluster().empty() || !is_advertised(dialled, status->members))
+      members_.expect_cluster(status->cluster);
   } else if (!members_.cluster().empty() && !is_of_cluster(*status, members_.cluster())) {
     why_ = "from this machine " + dialled + " leads to another cluster" + tunnel_advice;
     members_.doubt(dialled);

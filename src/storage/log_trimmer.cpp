@@ -32,11 +32,13 @@ Result<void> remove_if_there(Folder& folder, const std::vector<std::string>& nam
 }
 
 // A segment that needed a repair may lie on bad blocks, so its file is not reused.
-Result<void> retire_or_remove(Folder& folder, SegmentPool& pool, const std::vector<std::string>& names, std::uint64_t number) {
+Result<void> retire_or_remove(Folder& folder, SegmentPool& pool, const std::vector<std::string>& names,
+                              std::uint64_t number) {
   const std::string name = segment_name(number);
   if (std::ranges::find(names, name) == names.end()) return {};
   if (std::ranges::find(names, repair_name(number)) != names.end()) return folder.remove(name);
-  return pool.retire(number).and_then([&](bool is_kept) { return is_kept ? Result<void>() : folder.remove(name); });
+  return pool.retire(number).and_then(
+      [&](bool is_kept) { return is_kept ? Result<void>() : folder.remove(name); });
 }
 
 }  // namespace

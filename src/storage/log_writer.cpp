@@ -54,7 +54,8 @@ Result<void> LogWriter::write(std::span<const Records> batches) {
 
 Result<RecordNumber> LogWriter::sync() {
   const std::uint64_t bytes = written_to_ - synced_to_;
-  if (auto synced = supply_.pool().is_active() ? sync_segment() : clear_rest_and_sync(); !synced) return tl::unexpected(std::move(synced.error()));
+  if (auto synced = supply_.pool().is_active() ? sync_segment() : clear_rest_and_sync(); !synced)
+    return tl::unexpected(std::move(synced.error()));
   if (auto zeroed = write_zeros_if_slow(bytes); !zeroed) return tl::unexpected(std::move(zeroed.error()));
   waits_for_sync_ = false;
   durable_number_ = written_number_;
@@ -178,7 +179,8 @@ Result<void> LogWriter::sync_segment() {
 // Deleted messages must not live on in the unused part of a reused file.
 Result<void> LogWriter::clear_rest_and_sync() {
   if (segment_.stale) {
-    if (auto cleared = segment_.disk->clear_from(written_to_ - segment_.header.start); !cleared) return cleared;
+    if (auto cleared = segment_.disk->clear_from(written_to_ - segment_.header.start); !cleared)
+      return cleared;
     segment_.zeroed_to = 0;
   }
   return sync_segment().map([this] { segment_.stale.reset(); });

@@ -38,7 +38,8 @@ Error not_made(const Error& error) {
   return {error.code, what + ": " + error.what};
 }
 
-Result<OpenSegment> make_segment_in(Folder& folder, const std::string& staging, SegmentHeader header, std::span<const Piece> records) {
+Result<OpenSegment> make_segment_in(Folder& folder, const std::string& staging, SegmentHeader header,
+                                    std::span<const Piece> records) {
   const std::string name = segment_name(header.number);
   auto written = write_staging(folder, staging, header, records);
   if (written) written = folder.rename(staging, name);
@@ -79,7 +80,7 @@ SegmentSupply::SegmentSupply(Folder& folder, Background& background, RoomGauge& 
       draw_id_(options.draw_id),
       tries_again_after_(options.tries_again_after),
       events_(events),
- pool_(folder, background, options, {[this] { clear_spare(); }, events.on_side_failure}) {
+      pool_(folder, background, options, {[this] { clear_spare(); }, events.on_side_failure}) {
   if (!spare) return;
   asked_for_ = spare->header.number;
   ready_ = *std::move(spare);
@@ -88,7 +89,10 @@ SegmentSupply::SegmentSupply(Folder& folder, Background& background, RoomGauge& 
 
 void SegmentSupply::prepare_after(const SegmentHeader& last) {
   if (std::exchange(asked_for_, last.number + 1) == last.number + 1) return;
-  background_.add([this, last] { pool_.on_segment_begun(); prepare(last); });
+  background_.add([this, last] {
+    pool_.on_segment_begun();
+    prepare(last);
+  });
 }
 
 void SegmentSupply::prepare(const SegmentHeader& last) {

@@ -95,7 +95,7 @@ class SegmentSupply {
   std::atomic<std::uint64_t> cleaner_bytes_ = 0;
   std::uint64_t asked_for_ = 0;  // number of the newest one that is ready or being made
   bool has_made_one_ = false;    // in the background
-  std::uint64_t reused_ = 0;  // the newest reused segment
+  std::uint64_t reused_ = 0;     // the newest reused segment
 
   std::mutex mutex_;  // guards the following
   std::condition_variable changed_;

@@ -297,7 +297,9 @@ int fallocate(int file, int mode, off_t from, off_t count) {
   const auto call = next<int (*)(int, int, off_t, off_t)>("fallocate");
   if (!is_covered(file)) return call(file, mode, from, count);
   const PowerCut::Call held(power());
-  power().note([&](Unsynced& unsynced) { unsynced.before_write(file, static_cast<std::uint64_t>(from), static_cast<std::uint64_t>(count)); });
+  power().note([&](Unsynced& unsynced) {
+    unsynced.before_write(file, static_cast<std::uint64_t>(from), static_cast<std::uint64_t>(count));
+  });
   return call(file, mode, from, count);
 }
 

@@ -154,7 +154,8 @@ Result<void> PosixDisk::clear_from(std::uint64_t position) {
   constexpr std::uint64_t block_bytes_max = std::uint64_t{64} * 1024;
   const std::uint64_t aligned = std::min(size_, (position / block_bytes_max + 1) * block_bytes_max);
   if (auto filled = fill_with_zeros(position, aligned - position); !filled || aligned == size_) return filled;
-  if (::fallocate(file_.get(), FALLOC_FL_ZERO_RANGE, static_cast<off_t>(aligned), static_cast<off_t>(size_ - aligned)) == 0)
+  if (::fallocate(file_.get(), FALLOC_FL_ZERO_RANGE, static_cast<off_t>(aligned),
+                  static_cast<off_t>(size_ - aligned)) == 0)
     return {};
   if (errno == EIO) return system_failure("write", name_);
   // Some file systems lack this mode, such as tmpfs.

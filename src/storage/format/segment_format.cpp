@@ -73,7 +73,7 @@ Result<SegmentHeader> decode_segment_header(std::span<const std::byte> bytes) {
                        .start = load_little_endian<std::uint64_t>(bytes.data() + 40),
                        .bytes = load_little_endian<std::uint64_t>(bytes.data() + 48),
                        .birth_s = load_little_endian<std::uint32_t>(bytes.data() + 12),
- .is_reused = version == log_version_reused};
+                       .is_reused = version == log_version_reused};
 }
 
 std::array<std::byte, opening_bytes> encode_opening(const Opening& opening) {

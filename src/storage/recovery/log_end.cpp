@@ -27,14 +27,17 @@ void examine_part(const SegmentHeader& segment, std::uint64_t position, std::str
                   std::size_t candidates, Rest& rest) {
   if (is_zeros(part)) return;
   rest.end_of_garbage = position + part.find_last_not_of('\0') + 1;
-  const std::uint64_t cleared_end = segment.is_reused ? segment.start + reused_cleared_bytes : segment.limit();
-  if (position + part.find_first_not_of('\0') < cleared_end) rest.end_of_own = std::min(rest.end_of_garbage, cleared_end);
+  const std::uint64_t cleared_end =
+      segment.is_reused ? segment.start + reused_cleared_bytes : segment.limit();
+  if (position + part.find_first_not_of('\0') < cleared_end)
+    rest.end_of_own = std::min(rest.end_of_garbage, cleared_end);
   const auto bytes = std::as_bytes(std::span(part));
   for (auto at = part.find(record_mark); at < candidates; at = part.find(record_mark, at + 1)) {
     const auto header = decode_record_header(segment.file, position + at, bytes.subspan(at));
     if (!header) continue;
     rest.greatest_synced_to = std::max(rest.greatest_synced_to, header->synced_to);
-    rest.end_of_own = std::max(rest.end_of_own, std::min(position + at + header->bytes(), rest.end_of_garbage));
+    rest.end_of_own =
+        std::max(rest.end_of_own, std::min(position + at + header->bytes(), rest.end_of_garbage));
   }
 }
 

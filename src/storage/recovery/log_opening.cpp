@@ -55,7 +55,8 @@ Result<OpenSegment> open_spare(Folder& folder, const SegmentHeader& header, bool
   auto spare = open_segment(folder, header);
   if (!spare || !is_stale) return spare;
   Disk& disk = *spare->disk;
-  if (auto cleared = disk.clear_from(segment_header_bytes).and_then([&disk] { return disk.sync(); }); !cleared)
+  if (auto cleared = disk.clear_from(segment_header_bytes).and_then([&disk] { return disk.sync(); });
+      !cleared)
     return tl::unexpected(of_writing(std::move(cleared.error())));
   return spare;
 }

@@ -450,7 +450,8 @@ Result<void> settle_end(Folder& folder, Disk& disk, const LogReading& reading) {
     if (!full) return tl::unexpected(full.error());
     // The ending may have reached the disk before the rest of the file was cleared.
     if (reading.full->is_reused && reading.opening) {
-      if (auto cleared = (*full)->clear_from(reading.opening->previous_end - reading.full->start); !cleared) return cleared;
+      if (auto cleared = (*full)->clear_from(reading.opening->previous_end - reading.full->start); !cleared)
+        return cleared;
     }
     if (auto synced = (*full)->sync(); !synced) return synced;
   }

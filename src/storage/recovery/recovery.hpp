@@ -45,7 +45,7 @@ struct LogReading {
   SegmentHeader segment;              // which the log goes on in
   std::uint64_t position = 0;         // where its next record goes
   std::uint64_t told_to = 0;          // up to here the records themselves tell that it was durable
-  bool is_spare_stale = false;  // it has bytes of a dropped segment
+  bool is_spare_stale = false;        // it has bytes of a dropped segment
   std::uint64_t torn_end = 0;         // behind the last byte that is not zero, if that is behind `position`
   std::optional<Opening> opening;     // the segment is empty and has to begin with that
   std::optional<SegmentHeader> full;  // the segment is empty: the one before it, which was written last

@@ -33,7 +33,8 @@ TEST_F(PosixDiskTest, ClearingKeepsTheSizeAndTheUnsyncedBytesBeforeThePosition) 
   for (const std::size_t position : {64U, 65'536U, 70'001U, 299'999U, 300'000U}) {
     ASSERT_TRUE(disk->write(0, {&piece, 1}) && disk->clear_from(position) && disk->sync());
     disk->drop_cached();
-    EXPECT_TRUE(read(0, 400'000) == text.substr(0, position) + std::string(text.size() - position, '\0')) << position;
+    EXPECT_TRUE(read(0, 400'000) == text.substr(0, position) + std::string(text.size() - position, '\0'))
+        << position;
   }
 }
 

@@ -15,8 +15,10 @@ class JobQueue final : public storage::Background {
  public:
   void add(Job job) override { jobs_.push_back(std::move(job)); }
   void add_after(std::chrono::milliseconds delay, Job job) override {
- const bool is_of_pool = delay == storage::SegmentPool::busy_interval || delay == storage::SegmentPool::demand_interval;
- (keeps_log_busy_ && is_of_pool ? much_later_ : later_).push_back(std::move(job)); }
+    const bool is_of_pool =
+        delay == storage::SegmentPool::busy_interval || delay == storage::SegmentPool::demand_interval;
+    (keeps_log_busy_ && is_of_pool ? much_later_ : later_).push_back(std::move(job));
+  }
   void hurry() override { do_all(); }
 
   bool do_one() {  // false: there is none
