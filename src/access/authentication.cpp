@@ -51,8 +51,8 @@ void authenticate(const std::shared_ptr<const Keyring>& keyring, std::string_vie
   });
 }
 
-std::string what_client_lacks(std::string_view token, const Error& error) {
-  return is_jwt(token) ? "a valid token (" + error.what + ")" : "a valid token";
+MissingCredential what_client_lacks(std::string_view token, const Error& error) {
+  return {.failed_check = is_jwt(token) ? error.what : ""};
 }
 
 bool is_worth_stealing(const Keyring& keyring, std::string_view token) {

@@ -15,6 +15,7 @@
 #include "access/keyring.hpp"
 #include "access/login_name.hpp"
 #include "access/logins.hpp"
+#include "access/missing_credential.hpp"
 
 namespace bellwether::access {
 
@@ -35,8 +36,7 @@ inline bool is_deferred(const Error& error) {
   return error.code == std::errc::resource_unavailable_try_again;
 }
 
-// Returns what a refused client lacks, for the list in the status. The text names the failed check of a JWT (LI5).
-std::string what_client_lacks(std::string_view token, const Error& error);
+MissingCredential what_client_lacks(std::string_view token, const Error& error);
 
 // Returns whether a token that came without TLS deserves a warning. A JWT is not verified for this purpose.
 bool is_worth_stealing(const Keyring& keyring, std::string_view token);

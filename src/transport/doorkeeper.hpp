@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "access/keyring.hpp"
+#include "access/missing_credential.hpp"
 #include "base/lifetime.hpp"
 #include "protocol/packets.hpp"
 #include "transport/first_byte.hpp"
@@ -38,8 +39,7 @@ class Doorkeeper {
   struct Gone {};
   struct Refused {
     ErrorAnswer answer;
-    // See access::what_client_lacks().
-    std::string lacks = "a valid token";
+    access::MissingCredential lacks = {};
   };
   using Verdict = std::variant<Visitor, Gone, Refused>;
 

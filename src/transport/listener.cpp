@@ -113,7 +113,7 @@ struct Listener::Impl : std::enable_shared_from_this<Impl> {
   bool make_room();
   bool claim_place(const std::string& user, bool is_privileged);
   bool is_full() const { return users_.size() >= limits_.connections_max; }
-  void note_refused(const std::string& client, std::string_view lacks);
+  void note_refused(const std::string& client, const access::MissingCredential& lacks);
   enum class Arrival { instead, beside };  // of the principal who was there before
   void note(Place& place, RecentLogins::Principal principal, Arrival arrival);
   void forget_principals(Place& place);
@@ -216,9 +216,9 @@ void Listener::Impl::note(Place& place, RecentLogins::Principal principal, Arriv
   place.principals.insert(std::move(principal));
 }
 
-void Listener::Impl::note_refused(const std::string& client, std::string_view lacks) {
-  const std::string text = client + " without " + std::string(lacks);
-  if (principals_.refuse(text, Clock::now())) handler_.on_locked_out(text);
+void Listener::Impl::note_refused(const std::string& client, const access::MissingCredential& lacks) {
+  if (principals_.refuse(client, lacks, Clock::now()))
+    handler_.on_locked_out(client + " without " + lacks.text());
 }
 
 void Listener::Impl::forget_principals(Place& place) {
@@ -309,7 +309,7 @@ asio::awaitable<void> Listener::Impl::greet(std::shared_ptr<Newcomer> newcomer) 
   if (speech == Speech::http || speech == Speech::dns)
     co_return co_await serve(newcomer, std::move(standing), *speech);
   handler_.on_refused(ErrorCode::refused);
-  note_refused(client, "TLS");
+  note_refused(client, access::MissingCredential::tls());
   if (speech == Speech::syslog) co_return;
   co_await refuse_plain(newcomer->stream, speech.value_or(Speech::unknown), limits_);
 }
@@ -353,7 +353,7 @@ asio::awaitable<void> Listener::Impl::serve(std::shared_ptr<Newcomer> newcomer, 
     standing = standing_of_syslog(newcomer->stream.socket()).value_or(std::move(standing));
   if (!standing.is_known()) {  // HTTP, gRPC and Kafka bring their tokens later; others log in first
     handler_.on_refused(ErrorCode::refused);
-    note_refused(describe_client(newcomer->address, speech, {}), "a valid token");
+    note_refused(describe_client(newcomer->address, speech, {}), access::MissingCredential{});
     if (speech != Speech::packets) co_return;
     ErrorAnswer why = needs_login();
     co_return co_await refuse_by_packet(newcomer->stream, std::move(why), limits_);
@@ -435,7 +435,7 @@ void Listener::Impl::become_session(Newcomer& newcomer, Standing standing, Sessi
   };
   session->accepted_at = newcomer.accepted_at;
   session->on_locked_out = [weak = weak_from_this(), address = newcomer.address, speech](
-                               std::string_view lacks, std::string_view client_id) {
+                               const access::MissingCredential& lacks, std::string_view client_id) {
     if (const auto self = weak.lock()) self->note_refused(describe_client(address, speech, client_id), lacks);
   };
   session->start();

@@ -3,16 +3,6 @@
 #include <algorithm>
 
 namespace bellwether::transport {
-namespace {
-
-// The failed check of a JWT follows these words (access::what_client_lacks()).
-std::string_view without_failed_check(std::string_view client) {
-  constexpr std::string_view lacks = "a valid token";
-  const std::size_t at = client.find(lacks);
-  return at == std::string_view::npos ? client : client.substr(0, at + lacks.size());
-}
-
-}  // namespace
 
 void RecentLogins::came(const Principal& principal, Clock::time_point now) {
   if (principals_.size() >= principals_max)
@@ -43,32 +33,29 @@ std::vector<RecentLogins::Principal> RecentLogins::all(Clock::time_point now) co
   return principals;
 }
 
-bool RecentLogins::refuse(const std::string& client, Clock::time_point now) {
+bool RecentLogins::refuse(const std::string& client, const access::MissingCredential& lacks,
+                          Clock::time_point now) {
   std::erase_if(refused_, [now](const auto& known) { return now - known.second.last > kept; });
-  // A client has one entry, with its latest reason. Otherwise a few invented JWTs would displace all other clients.
-  const auto same = std::ranges::find(refused_, without_failed_check(client),
-                                      [](const auto& known) { return without_failed_check(known.first); });
-  if (same != refused_.end()) {
-    auto entry = refused_.extract(same);
-    entry.key() = client;
-    refused_.insert(std::move(entry));
-  }
-  const bool displaces = refused_.size() >= refused_max && !refused_.contains(client);
+  const RefusedClient key{client, lacks.name};
+  const bool displaces = refused_.size() >= refused_max && !refused_.contains(key);
   if (displaces)
     refused_.erase(
         std::ranges::min_element(refused_, {}, [](const auto& known) { return known.second.last; }));
-  Refusals& refusals = refused_[client];
+  Refusals& refusals = refused_[key];
+  refusals.reason = lacks.text();
   refusals.last = now;
   return ++refusals.count == 1 && !displaces;
 }
 
 std::vector<std::string> RecentLogins::refused(Clock::time_point now) const {
   std::vector<std::string> texts;
-  for (const auto& [client, refusals] : refused_) {
+  for (const auto& [key, refusals] : refused_) {
     const auto ago = std::chrono::duration_cast<std::chrono::seconds>(now - refusals.last);
     const std::string times =
         refusals.count == 1 ? "once, " : std::to_string(refusals.count) + " times, last ";
-    if (ago <= kept) texts.push_back(client + ": " + times + std::to_string(ago.count()) + " s ago");
+    if (ago <= kept)
+      texts.push_back(key.first + " without " + refusals.reason + ": " + times + std::to_string(ago.count()) +
+                      " s ago");
   }
   return texts;
 }

@@ -10,10 +10,13 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <string_view>
+#include <utility>
 #include <vector>
 
 #include "access/grant.hpp"
 #include "access/mark.hpp"
+#include "access/missing_credential.hpp"
 
 namespace bellwether::transport {
 
@@ -46,7 +49,7 @@ class RecentLogins {
 
   // Counts a refusal of the client that the text describes. Returns true if the client is new and has displaced
   // no other, so at most refused_max times an hour.
-  bool refuse(const std::string& client, Clock::time_point now);
+  bool refuse(const std::string& client, const access::MissingCredential& lacks, Clock::time_point now);
   // Describes each client that was refused within the last hour.
   std::vector<std::string> refused(Clock::time_point now) const;
 
@@ -60,8 +63,12 @@ class RecentLogins {
   struct Refusals {
     std::uint64_t count = 0;
     Clock::time_point last;
+    std::string reason;
   };
-  std::map<std::string, Refusals> refused_;
+  // The key is the client and the credential that it lacks. Only the latest failed check is kept, or a few invented
+  // JWTs would displace all other clients.
+  using RefusedClient = std::pair<std::string, std::string_view>;
+  std::map<RefusedClient, Refusals> refused_;
 };
 
 }  // namespace bellwether::transport

@@ -29,8 +29,8 @@ class Session {
   // The session calls it when a request shows that somebody else is there than before.
   std::function<void(RecentLogins::Principal principal)> on_known;
   // The session calls it when it refuses a client that lacks TLS or a valid token. The client id may be empty.
-  std::function<void(std::string_view lacks, std::string_view client_id)> on_locked_out =
-      [](std::string_view, std::string_view) {};
+  std::function<void(const access::MissingCredential& lacks, std::string_view client_id)> on_locked_out =
+      [](const auto&, std::string_view) {};
 };
 
 class SessionMaker {

@@ -42,7 +42,7 @@ class JsonCall : public grpc::Call, public http::Pieces, public std::enable_shar
   void pause() override { is_paused_ = true; }
   void resume() override;
   void introduce(transport::RecentLogins::Principal) override {}  // http::Permission has done so
-  void note_refused(std::string_view lacks) override { client_lacks_ = lacks; }
+  void note_refused(const access::MissingCredential& lacks) override { client_lacks_ = lacks; }
 
   void start(std::function<void()> on_more) override { on_more_ = std::move(on_more); }
   Piece take() override;
@@ -68,7 +68,7 @@ class JsonCall : public grpc::Call, public http::Pieces, public std::enable_shar
   grpc::Request request_;
   http::FrontEnd::OnResponse done_;  // empty: it was called
   std::function<void()> on_more_;
-  std::string client_lacks_;
+  std::optional<access::MissingCredential> client_lacks_;
   std::deque<std::string> messages_;  // that the handler is still to get
 
   // An answer goes from `unwritten_` through `writing_`, if it is long, to `texts_`, which the client is still to get.

@@ -119,13 +119,13 @@ class Call {
   virtual void pause() = 0;
   virtual void resume() = 0;
 
-  // The call has shown a valid token. From now on its connection is no stranger's, and it is closed if the token's secret is
-  // dropped.
+  // The call has shown a valid token. From now on its connection counts as authenticated, and is closed if the
+  // token's secret is dropped.
   virtual void introduce(transport::RecentLogins::Principal principal) = 0;
-  // Lists the client among those that `status` shows as refused. See access::what_client_lacks().
-  virtual void note_refused(std::string_view /*lacks*/) {}
+  // Lists the client among those that `status` shows as refused.
+  virtual void note_refused(const access::MissingCredential&) {}
   // Gives the call a span if its metadata has a `traceparent`. A service says this while the metadata is there, once it
-  // knows that the method exists and that the client is no stranger.
+  // knows that the method exists and that the client is authenticated.
   virtual void begin_span() {}
 
  protected:

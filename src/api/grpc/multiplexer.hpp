@@ -33,7 +33,7 @@ class Multiplexer {
     std::function<void()> on_output;  // there is something for flush(), said outside of receive() and flush()
     std::function<void(transport::RecentLogins::Principal principal)> on_known;  // see Call::introduce()
     std::function<void(Clock::time_point)> on_end_set;                           // a call is limited in time
-    std::function<void(std::string_view lacks)> on_refused = [](std::string_view) {};
+    std::function<void(const access::MissingCredential& lacks)> on_refused = [](const auto&) {};
     // `method` is "etcdserverpb.KV/Put", or "unknown".
     std::function<void(std::string_view method, Code code)> on_finished;
   };
@@ -78,7 +78,7 @@ class Multiplexer {
   void on_output(StreamCall& call);
   void on_finished(StreamCall& call);
   void on_known(transport::RecentLogins::Principal principal);
-  void on_refused(std::string_view lacks) const { events_.on_refused(lacks); }
+  void on_refused(const access::MissingCredential& lacks) const { events_.on_refused(lacks); }
   void move_end(StreamCall& call, Clock::time_point to);
   void wait(StreamCall& call);  // for go_on()
   void ask_for_flush();

@@ -56,7 +56,7 @@ Multiplexer::Events Session::events(const OnFinished& on_finished) {
   events.on_known = [this](transport::RecentLogins::Principal principal) {
     if (on_known) on_known(std::move(principal));
   };
-  events.on_refused = [this](std::string_view lacks) { on_locked_out(lacks, {}); };
+  events.on_refused = [this](const access::MissingCredential& lacks) { on_locked_out(lacks, {}); };
   events.on_finished = [on_finished](std::string_view method, Code code) {
     if (on_finished) on_finished(method, name_of(code));
   };

@@ -251,7 +251,7 @@ void StreamCall::drop_handler() {
   count_input();
 }
 
-void StreamCall::note_refused(std::string_view lacks) { connection_.on_refused(lacks); }
+void StreamCall::note_refused(const access::MissingCredential& lacks) { connection_.on_refused(lacks); }
 
 void StreamCall::introduce(transport::RecentLogins::Principal principal) {
   connection_.on_known(std::move(principal));

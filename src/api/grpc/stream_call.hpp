@@ -39,7 +39,7 @@ class StreamCall final : public Call {
   void pause() override { is_paused_ = true; }
   void resume() override;
   void introduce(transport::RecentLogins::Principal principal) override;
-  void note_refused(std::string_view lacks) override;
+  void note_refused(const access::MissingCredential& lacks) override;
   void begin_span() override;
 
   // ---- what the client sends

@@ -93,7 +93,7 @@ std::optional<Refusal> Permission::refuse(const Request& request, std::optional<
         403, ErrorCode::refused, "this cluster requires TLS and authentication",
         "pass --token FILE, or use https with a token; bellwetherctl authority prints the CA certificate");
     refusal.ends_connection = true;
-    refusal.client_lacks = "TLS";
+    refusal.client_lacks = access::MissingCredential::tls();
     return refusal;
   }
   auto refusal = is_logged_in_ ? judge_login() : judge(token_of(request, is_of_front_end), now_ms, verified);
@@ -112,7 +112,7 @@ std::optional<Refusal> Permission::judge_login() const {
   Refusal refusal =
       http::refuse(401, ErrorCode::refused, access::why_revoked(*keyring_, *login_secret_, grant_->name()));
   refusal.is_about_jwt = grant_->is_login();
-  refusal.client_lacks = "a valid token";
+  refusal.client_lacks = access::MissingCredential{};
   return refusal;
 }
 

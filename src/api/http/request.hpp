@@ -3,11 +3,13 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "access/grant.hpp"
+#include "access/missing_credential.hpp"
 #include "base/bytes.hpp"
 #include "protocol/packets.hpp"
 
@@ -54,7 +56,7 @@ struct Refusal {
   // The refusal is about a JWT, so a front end has to pass `why` on to its client (LI5).
   bool is_about_jwt = false;
   // See Response::client_lacks.
-  std::string client_lacks = {};
+  std::optional<access::MissingCredential> client_lacks = {};
 };
 
 Refusal refuse(int status, ErrorCode code, std::string message, std::string hint = {});

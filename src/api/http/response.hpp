@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "access/missing_credential.hpp"
 #include "api/http/pieces.hpp"
 #include "api/http/request.hpp"
 
@@ -26,8 +27,8 @@ struct Response {
   std::vector<Header> headers = {};
   // In the place of `body`, behind a status of 200; null: none.
   std::shared_ptr<Pieces> pieces = {};
-  // Unless this is empty, the status lists the client among the refused ones, as one without "TLS" or "a valid token".
-  std::string client_lacks = {};
+  // If this is set, the status lists the client among the refused ones.
+  std::optional<access::MissingCredential> client_lacks = {};
 };
 
 // How the request wants its answer.

@@ -263,7 +263,7 @@ std::optional<Refusal> Session::refuse_stranger(const Request& request,
   const auto is_login_page = [&] {
     return path == "/v1/status" && !request.has("authorization") && is_of_a_browser(request);
   };
-  if (refusal && refusal->status == 401 && is_login_page()) refusal->client_lacks.clear();
+  if (refusal && refusal->status == 401 && is_login_page()) refusal->client_lacks.reset();
   if (refusal && refusal->status != 403 && is_of_front_end) front_end_->reword(request, *refusal);
   if (auto principal = permission_.take_principal(); principal && on_known) on_known(*std::move(principal));
   if (const auto exposed = permission_.take_exposed_token()) exposures_->report(*exposed, client(), service_);
@@ -504,7 +504,7 @@ asio::awaitable<bool> Session::send(Response response, Manner manner) {
   share_.reset();
   if (span_ && is_open_) note_status(span_, response.status);
   if (response.refused) service_.on_refused(service::Service::Speaker::http, *response.refused);
-  if (!response.client_lacks.empty()) on_locked_out(response.client_lacks, {});
+  if (response.client_lacks) on_locked_out(*response.client_lacks, {});
   std::optional<EncodedResponse> encoded;
   const std::size_t bytes = response.body.size();
   if (is_packed(response, manner) && bytes > limits::worked_at_once_bytes_max) {

@@ -83,7 +83,7 @@ void RequestContext::audit(const std::string& what) const {
   if (!what.empty()) service_.audit(service::audit_line(grant().get(), client_->host, "Kafka", what));
 }
 
-void RequestContext::note_missing_token(std::string_view lacks) {
+void RequestContext::note_missing_token(const access::MissingCredential& lacks) {
   if (const auto connection = connection_.lock()) connection->note_missing_token(header_.client_id, lacks);
 }
 

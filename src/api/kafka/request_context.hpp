@@ -15,6 +15,7 @@
 #include <string_view>
 #include <utility>
 
+#include "access/missing_credential.hpp"
 #include "api/kafka/connection_note.hpp"
 #include "api/kafka/refused_batches.hpp"
 #include "api/kafka/wire.hpp"
@@ -30,8 +31,6 @@ struct Consumer;
 class Produce;
 class RequestContext;
 using ContextPtr = std::shared_ptr<RequestContext>;
-
-constexpr std::string_view any_valid_token = "a valid token";
 
 //   unused ──SaslHandshake──▶ awaits_credentials ──SaslAuthenticate──▶ authenticated
 //                                      ▲──────────SaslHandshake (KIP-368)──────┘
@@ -83,7 +82,7 @@ class Connection {
   virtual void close_after_responses() = 0;
   virtual void authenticate(transport::Standing standing) = 0;
   virtual PauseHandle pause_requests() = 0;
-  virtual void note_missing_token(std::string_view /*client_id*/, std::string_view /*lacks*/) {}
+  virtual void note_missing_token(std::string_view /*client_id*/, const access::MissingCredential&) {}
   virtual void warn(std::string_view client_id, const std::string& what) = 0;
 };
 
@@ -167,8 +166,8 @@ class RequestContext : public std::enable_shared_from_this<RequestContext> {
   void warn(const std::string& what);
   // Logs that this client has done `what` (service/audit.hpp), unless the text is empty.
   void audit(const std::string& what) const;
-  // Lists the client among those that `status` shows as refused. See access::what_client_lacks().
-  void note_missing_token(std::string_view lacks = any_valid_token);
+  // Lists the client among those that `status` shows as refused.
+  void note_missing_token(const access::MissingCredential& lacks = {});
   // Gives the connection the grant of `standing`, in place of any earlier one. The connection closes when the grant
   // is revoked or a token expires, and at its first request after a JWT has expired.
   void authenticate(transport::Standing standing);

@@ -321,7 +321,7 @@ void Session::start_request(const Bytes& frame) {
   }
   const Api& api = entry->api;
   if (!api.allows_unauthenticated && !client_->standing.is_known()) {
-    note_missing_token(header.client_id, any_valid_token);
+    note_missing_token(header.client_id, {});
     return refuse(header.client_id,
                   "asks for " + std::string(api.name) + why_unauthenticated(socket_, *client_));
   }

@@ -75,7 +75,7 @@ class Session : public transport::Session, public Connection, public std::enable
   void close_after_responses() override;
   void authenticate(transport::Standing standing) override;
   PauseHandle pause_requests() override;
-  void note_missing_token(std::string_view client_id, std::string_view lacks) override {
+  void note_missing_token(std::string_view client_id, const access::MissingCredential& lacks) override {
     on_locked_out(lacks, client_id);
   }
   void warn(std::string_view client_id, const std::string& what) override;

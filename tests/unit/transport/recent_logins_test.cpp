@@ -25,12 +25,24 @@ TEST(RecentLoginsTest, KeepsTheLatestRefusedClientsAndReportsFewAsNew) {
   RecentLogins book;
   const RecentLogins::Clock::time_point begin{};
   for (std::size_t at = 0; at < 100; ++at)
-    EXPECT_EQ(book.refuse(std::to_string(at), begin), at < RecentLogins::refused_max);
-  EXPECT_FALSE(book.refuse("late", begin + minutes(30)));
-  EXPECT_FALSE(book.refuse("late", begin + minutes(60)));
+    EXPECT_EQ(book.refuse(std::to_string(at), {}, begin), at < RecentLogins::refused_max);
+  EXPECT_FALSE(book.refuse("late", {}, begin + minutes(30)));
+  EXPECT_FALSE(book.refuse("late", {}, begin + minutes(60)));
   EXPECT_EQ(book.refused(begin + minutes(60)).size(), RecentLogins::refused_max);
-  EXPECT_EQ(book.refused(begin + minutes(61)), std::vector<std::string>{"late: 2 times, last 60 s ago"});
-  EXPECT_TRUE(book.refuse("next", begin + minutes(61)));
+  EXPECT_EQ(book.refused(begin + minutes(61)),
+            std::vector<std::string>{"late without a valid token: 2 times, last 60 s ago"});
+  EXPECT_TRUE(book.refuse("next", {}, begin + minutes(61)));
+}
+
+TEST(RecentLoginsTest, ListsAClientOnceForEachMissingCredentialWithItsLatestFailedCheck) {
+  RecentLogins book;
+  EXPECT_TRUE(book.refuse("a valid token", access::MissingCredential::tls(), {}));
+  EXPECT_TRUE(book.refuse("a valid token", {.failed_check = "aud"}, {}));
+  EXPECT_FALSE(book.refuse("a valid token", {.failed_check = "exp"}, {}));
+  const std::vector<std::string> expected = {
+      "a valid token without TLS: once, 0 s ago",
+      "a valid token without a valid token (exp): 2 times, last 0 s ago"};
+  EXPECT_EQ(book.refused({}), expected);
 }
 
 TEST(RecentLoginsTest, HasRoomForNewOnesWhenOldOnesAreLongGone) {

@@ -46,7 +46,7 @@ class FakeCall : public grpc::Call {
   }
   void pause() override { is_paused = true; }
   void resume() override { is_paused = false; }
-  void note_refused(std::string_view lacks) override { lacking.emplace_back(lacks); }
+  void note_refused(const access::MissingCredential& lacks) override { lacking.push_back(lacks.text()); }
   void introduce(transport::RecentLogins::Principal principal) override { introduced = std::move(principal); }
 
   template <typename Message>

@@ -39,8 +39,8 @@ class HttpLogins : public SessionTest {
   }
   void connect() {
     SessionTest::connect();
-    session->on_locked_out = [this](std::string_view lacks, std::string_view) {
-      lacking.emplace_back(lacks);
+    session->on_locked_out = [this](const access::MissingCredential& lacks, std::string_view) {
+      lacking.push_back(lacks.text());
     };
     session->on_known = [this](const transport::RecentLogins::Principal& one) { known.push_back(one.name); };
   }

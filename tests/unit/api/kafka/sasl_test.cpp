@@ -88,7 +88,9 @@ class KafkaSasl : public KafkaFixture {
   void open_at(service::Service& node) {
     const auto session = make_session(node, options_, {transport::Standing::Kind::stranger});
     session->on_known = [this](auto principal) { principals_.push_back(std::move(principal)); };
-    session->on_locked_out = [this](std::string_view lacks, std::string_view) { lacks_.emplace_back(lacks); };
+    session->on_locked_out = [this](const access::MissingCredential& lacks, std::string_view) {
+      lacks_.push_back(lacks.text());
+    };
     session->start();
   }
 
