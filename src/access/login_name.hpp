@@ -2,7 +2,9 @@
 // Threads: no state.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -18,6 +20,12 @@ constexpr Fingerprint login_mark{};
 
 // A JWT begins with the base64url form of `{"` and a letter.
 constexpr bool is_jwt(std::string_view token) { return token.starts_with("eyJ"); }
+
+// Converts a claim such as `exp`, which may be any number of seconds (RFC 7519, section 2).
+constexpr std::uint64_t jwt_time_ms(double seconds) {
+  constexpr double end_of_year_9999_s = 253'402'300'799;
+  return static_cast<std::uint64_t>(std::clamp(seconds, 0.0, end_of_year_9999_s) * 1000);
+}
 
 // No token's name has a colon, so the two kinds of names never collide.
 constexpr bool is_login_name(std::string_view name) { return name.find(':') != std::string_view::npos; }

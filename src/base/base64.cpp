@@ -2,6 +2,8 @@
 
 #include <cstdint>
 
+#include "base/ascii.hpp"
+
 namespace bellwether {
 namespace {
 
@@ -50,6 +52,15 @@ std::optional<std::string> from_base64(std::string_view text) {
   }
   if (letters % 4 > 0) return std::nullopt;
   return bytes;
+}
+
+std::optional<std::string> from_base64url(std::string_view text) {
+  std::string padded;
+  for (const char c : text) {
+    if (!ascii::is_alphanumeric(c) && c != '-' && c != '_') return std::nullopt;
+    padded += c == '-' ? '+' : c == '_' ? '/' : c;
+  }
+  return from_base64(padded.append((4 - text.size() % 4) % 4, '='));
 }
 
 }  // namespace bellwether

@@ -11,17 +11,13 @@
 namespace bellwether::login {
 namespace {
 
-// Later times count as this one, the end of the year 9999.
-constexpr double latest_seconds = 253'402'300'799;
 constexpr std::size_t shown_claims_max = 3;
 
 tl::unexpected<Error> bad_claims(std::string why) {
   return failure(std::errc::permission_denied, std::move(why));
 }
 
-std::uint64_t milliseconds_of(const Json& seconds) {
-  return static_cast<std::uint64_t>(std::clamp(seconds.get<double>(), 0.0, latest_seconds) * 1000);
-}
+std::uint64_t milliseconds_of(const Json& seconds) { return access::jwt_time_ms(seconds.get<double>()); }
 
 bool is_or_has(const Json* claim, const Json& value) {
   if (claim == nullptr) return false;

@@ -13,6 +13,7 @@
 #include "base/printable.hpp"
 #include "login/provider_client.hpp"
 #include "login/strict_json.hpp"
+#include "settings/credentials.hpp"
 #include "settings/plain_text.hpp"
 #include "transport/coroutine.hpp"
 #include "transport/http_caller.hpp"
@@ -42,7 +43,7 @@ tl::unexpected<Error> call_failure(const std::string& url, const std::string& wh
 
 // The file is read for each request, because Kubernetes replaces a pod's token every hour.
 Result<std::string> credential_in(const std::string& path) {
-  const auto text = read_small_file(path, credential_bytes_max);
+  const auto text = settings::read_small_file(path, credential_bytes_max);
   if (!text) return access::deferral(text.error().what);
   const std::string_view credential = settings::trimmed(*text);
   if (credential.empty() || std::ranges::any_of(credential, [](unsigned char c) { return c < ' '; }))
@@ -126,7 +127,7 @@ asio::awaitable<Result<KeySet>> fetch_keys(ProviderPtr provider, std::string sou
     request.headers = "Authorization: Bearer " + *bearer + "\r\n";
   }
   if (provider->has_key_file()) {
-    text = read_small_file(source, key_set_bytes_max);
+    text = settings::read_small_file(source, key_set_bytes_max);
   } else {
     text = co_await get_document(provider, request);
   }

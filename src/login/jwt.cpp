@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/ascii.hpp"
+#include "base/base64.hpp"
 
 namespace bellwether::login {
 namespace {

@@ -3,6 +3,7 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "settings/credentials.hpp"
 #include "storage/files/posix_folder.hpp"
 
 namespace bellwether::login {
@@ -26,8 +27,9 @@ std::string key_file_text(const Trust& trust) {
 }  // namespace
 
 Trust read_key_file(const std::filesystem::path& directory) {
-  const auto file = read_small_file((directory / key_file_name).string(), providers_max * key_set_bytes_max)
-                        .and_then(parse_object);
+  const auto file =
+      settings::read_small_file((directory / key_file_name).string(), providers_max * key_set_bytes_max)
+          .and_then(parse_object);
   if (!file || file->value("version", Json()) != key_file_version) return {};
   Trust stored;
   for (const Json& entry : file->value("providers", Json())) {

@@ -8,7 +8,6 @@
 #include <bit>
 #include <nlohmann/json.hpp>
 
-#include "base/ascii.hpp"
 #include "base/base64.hpp"
 #include "login/strict_json.hpp"
 
@@ -82,15 +81,6 @@ std::optional<PublicKey> usable_key(const Json& jwk) {
 }
 
 }  // namespace
-
-std::optional<std::string> from_base64url(std::string_view text) {
-  std::string padded;
-  for (const char c : text) {
-    if (!ascii::is_alphanumeric(c) && c != '-' && c != '_') return std::nullopt;
-    padded += c == '-' ? '+' : c == '_' ? '/' : c;
-  }
-  return from_base64(padded.append((4 - text.size() % 4) % 4, '='));
-}
 
 bool is_accepted_algorithm(std::string_view alg) {
   constexpr std::array<std::string_view, 5> accepted = {"RS256", "RS384", "RS512", "PS256", "ES256"};

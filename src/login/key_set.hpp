@@ -17,9 +17,6 @@ namespace bellwether::login {
 constexpr std::size_t key_set_bytes_max = 256UL * 1024;
 constexpr std::size_t keys_max = 64;
 
-// Returns nullopt for any other alphabet, and for padding (RFC 7515, section 2).
-std::optional<std::string> from_base64url(std::string_view text);
-
 // Only asymmetric algorithms are accepted, so that nobody can sign with a public key (RFC 8725, section 2.1).
 constexpr std::string_view accepted_algorithms = "RS256, RS384, RS512, PS256 and ES256";
 bool is_accepted_algorithm(std::string_view alg);

@@ -10,6 +10,7 @@
 #include "base/hex.hpp"
 #include "base/step_name.hpp"
 #include "base/wall_clock.hpp"
+#include "settings/credentials.hpp"
 
 namespace bellwether::login {
 namespace {
@@ -52,7 +53,7 @@ LoginService::LoginService(asio::any_io_executor executor, std::unique_ptr<Provi
 
 // Parsing a large file takes milliseconds, so an unchanged one is skipped.
 void LoginService::reread(const std::string& path) {
-  const auto text = read_small_file(path, logins_file_bytes_max);
+  const auto text = settings::read_small_file(path, logins_file_bytes_max);
   if (!text) return use(tl::unexpected(text.error()));
   const bool is_same = std::exchange(file_text_, *text) == *text && !text->empty();
   if (!is_same || !file_failure_.empty()) use(logins_in_file(path, *text));

@@ -12,6 +12,7 @@
 #include "base/ascii.hpp"
 #include "login/strict_json.hpp"
 #include "settings/amount.hpp"
+#include "settings/credentials.hpp"
 
 namespace bellwether::login {
 namespace {
@@ -212,7 +213,7 @@ Result<LoginsFile> parse_logins(std::string_view text, const std::filesystem::pa
 }
 
 Result<LoginsFile> read_logins(const std::string& path) {
-  const auto text = read_small_file(path, logins_file_bytes_max);
+  const auto text = settings::read_small_file(path, logins_file_bytes_max);
   if (!text) return tl::unexpected(text.error());
   return logins_in_file(path, *text);
 }

@@ -1,9 +1,6 @@
 #include "login/strict_json.hpp"
 
 #include <algorithm>
-#include <cerrno>
-#include <cstdio>
-#include <memory>
 #include <nlohmann/json.hpp>
 #include <set>
 #include <vector>
@@ -90,20 +87,6 @@ std::string shown(const Json* value) {
   if (value == nullptr) return "missing";
   std::string text = access::without_secrets(value->dump(-1, ' ', true, Json::error_handler_t::replace));
   return text.size() <= shown_bytes_max ? text : text.substr(0, shown_bytes_max) + "...";
-}
-
-Result<std::string> read_small_file(const std::string& path, std::size_t bytes_max) {
-  const std::unique_ptr<std::FILE, int (*)(std::FILE*)> file(std::fopen(path.c_str(), "re"), std::fclose);
-  std::string text(file ? bytes_max + 1 : 0, '\0');
-  if (file) text.resize(std::fread(text.data(), 1, text.size(), file.get()));
-  if (!file || std::ferror(file.get()) != 0) {
-    const std::error_code why(errno, std::generic_category());
-    return failure(why, path + " cannot be read: " + why.message());
-  }
-  if (text.size() > bytes_max)
-    return failure(std::errc::file_too_large,
-                   path + " has more than " + std::to_string(bytes_max) + " bytes");
-  return text;
 }
 
 }  // namespace bellwether::login

@@ -2,7 +2,6 @@
 // Threads: no state.
 #pragma once
 
-#include <cstddef>
 #include <nlohmann/json_fwd.hpp>
 #include <string>
 #include <string_view>
@@ -24,8 +23,5 @@ std::string text_of(const Json& object, const std::string& name);
 
 // Returns a value that somebody else chose, shortened and escaped for a message. A null pointer gives "missing".
 std::string shown(const Json* value);
-
-// Errors: the file cannot be read, or is larger. The message begins with its path.
-Result<std::string> read_small_file(const std::string& path, std::size_t bytes_max);
 
 }  // namespace bellwether::login

@@ -29,8 +29,12 @@ tl::unexpected<Error> bad_credentials(std::string why) {
   return failure(std::errc::invalid_argument, std::move(why));
 }
 
+// A node also reads files on the thread that calls its identity providers, and getpwuid() is not thread-safe.
 std::string user_name() {
-  const passwd* user = ::getpwuid(::geteuid());
+  std::array<char, 4096> strings{};
+  passwd entry{};
+  passwd* user = nullptr;
+  ::getpwuid_r(::geteuid(), &entry, strings.data(), strings.size(), &user);
   return user == nullptr ? std::to_string(::geteuid()) : std::string(user->pw_name);
 }
 
@@ -129,25 +133,39 @@ Result<Renewal> login_by_file(std::string_view named, const std::optional<CaFile
 
 void use_in_process(const Renewal& renewal) { transport::Credentials::use(renewal(), renewal); }
 
-}  // namespace
-
-Result<void> with_file(const std::string& path, const std::function<Result<void>(std::string_view)>& use) {
+Result<std::string> read_start_of_file(const std::string& path, std::size_t bytes_max) {
   // The library reads the file for each login. With the mode "e", a program that is started meanwhile does not inherit it.
   const std::unique_ptr<std::FILE, int (*)(std::FILE*)> file(std::fopen(path.c_str(), "re"), std::fclose);
-  std::string text(credential_file_bytes_max, '\0');
+  std::string text(bytes_max, '\0');
   // Without a buffer, no second copy of the secret is left in memory.
   if (file) std::setbuf(file.get(), nullptr);
   const std::size_t size = file ? std::fread(text.data(), 1, text.size(), file.get()) : 0;
-  if (!file || (size == 0 && std::ferror(file.get()) != 0)) {
+  if (!file || std::ferror(file.get()) != 0) {
     const std::error_code why(errno, std::generic_category());
+    OPENSSL_cleanse(text.data(), size);
     const std::string cure = why == std::errc::permission_denied
                                  ? "; this program runs as " + user_name() + ": chown " + user_name() + " " +
                                        shell_word(path) + " lets it read the file"
                                  : "";
     return bad_credentials(path + " cannot be read: " + why.message() + cure);
   }
-  const Result<void> used = use(std::string_view(text.data(), size));
-  OPENSSL_cleanse(text.data(), text.size());
+  text.resize(size);
+  return text;
+}
+
+}  // namespace
+
+Result<std::string> read_small_file(const std::string& path, std::size_t bytes_max) {
+  auto text = read_start_of_file(path, bytes_max + 1);
+  if (!text || text->size() <= bytes_max) return text;
+  return bad_credentials(path + " has more than " + std::to_string(bytes_max) + " bytes");
+}
+
+Result<void> with_file(const std::string& path, const std::function<Result<void>(std::string_view)>& use) {
+  auto text = read_start_of_file(path, credential_file_bytes_max);
+  if (!text) return tl::unexpected(text.error());
+  const Result<void> used = use(*text);
+  OPENSSL_cleanse(text->data(), text->size());
   if (!used) return bad_credentials(path + " " + used.error().what);
   return {};
 }

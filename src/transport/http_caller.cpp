@@ -16,7 +16,7 @@ constexpr std::size_t response_read_bytes = 64 * 1024UL;
 // Megabytes that wait in the kernel for a slow link would look like a silent server.
 constexpr int unsent_request_bytes_max = 256 * 1024;
 
-// Without `ca_file`, trusts the system's authorities, or those of the file that SSL_CERT_FILE names
+// Without `ca_file`, the context trusts the system's authorities, or those of the file that SSL_CERT_FILE names
 // (SSL_CTX_load_verify_locations(3)). Returns null if `ca_file` has no certificate.
 TlsContext verifying_context(const std::string& ca_file) {
   auto context = new_tls_context_for_other_servers();

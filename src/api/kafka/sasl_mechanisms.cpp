@@ -1,12 +1,12 @@
 #include "api/kafka/sasl_mechanisms.hpp"
 
 #include <algorithm>
-#include <cctype>
 #include <optional>
 #include <string>
 
 #include "access/login_name.hpp"
 #include "api/kafka/limits.hpp"
+#include "base/ascii.hpp"
 
 namespace bellwether::kafka {
 namespace {
@@ -23,10 +23,9 @@ std::optional<std::string_view> plain_password(std::string_view message) {
 // The scheme is case-insensitive, and one or more spaces follow it (RFC 6750, section 2.1).
 std::optional<std::string_view> bearer_token(std::string_view credentials) {
   constexpr std::string_view scheme = "bearer ";
-  const auto lower = [](unsigned char c) { return std::tolower(c); };
   const std::size_t start = credentials.find_first_not_of(' ', scheme.size());
   if (start == std::string_view::npos ||
-      !std::ranges::equal(credentials.substr(0, scheme.size()), scheme, {}, lower))
+      !ascii::equals_ignoring_case(credentials.substr(0, scheme.size()), scheme))
     return std::nullopt;
   return credentials.substr(start);
 }

@@ -1,8 +1,8 @@
 #include "ctl/access/jwt_view.hpp"
 
-#include <algorithm>
 #include <nlohmann/json.hpp>
 
+#include "access/login_name.hpp"
 #include "base/base64.hpp"
 #include "base/printable.hpp"
 #include "protocol/plain_json.hpp"
@@ -12,11 +12,7 @@ namespace {
 
 nlohmann::json claims_of(std::string_view jwt) {
   jwt.remove_prefix(jwt.find('.') + 1);
-  std::string payload(jwt.substr(0, jwt.find('.')));
-  std::ranges::replace(payload, '-', '+');
-  std::ranges::replace(payload, '_', '/');
-  payload.append((4 - payload.size() % 4) % 4, '=');
-  return nlohmann::json::parse(from_base64(payload).value_or(""), nullptr, false);
+  return nlohmann::json::parse(from_base64url(jwt.substr(0, jwt.find('.'))).value_or(""), nullptr, false);
 }
 
 std::string claim_in_words(const nlohmann::json& claims, const std::string& name) {
@@ -26,11 +22,9 @@ std::string claim_in_words(const nlohmann::json& claims, const std::string& name
 }
 
 std::string expiry_in_words(const nlohmann::json& claims, std::uint64_t now_ms) {
-  constexpr double end_of_year_9999_s = 253'402'300'799;
   if (!claims.contains("exp")) return "missing";
   if (!claims.at("exp").is_number()) return claim_in_words(claims, "exp") + ", which is not a number";
-  const double exp_s = std::clamp(claims.at("exp").get<double>(), 0.0, end_of_year_9999_s);
-  const auto ends_ms = static_cast<std::uint64_t>(exp_s * 1000);
+  const std::uint64_t ends_ms = access::jwt_time_ms(claims.at("exp").get<double>());
   return rfc3339(ends_ms) + (ends_ms <= now_ms ? ", which has passed" : "");
 }
 

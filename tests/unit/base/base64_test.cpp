@@ -32,5 +32,10 @@ TEST(Base64, WhatIsNoneIsSeen) {
     EXPECT_EQ(from_base64(text), std::nullopt) << text;
 }
 
+TEST(Base64, TheFormForUrlsHasItsOwnAlphabetAndNoPadding) {
+  EXPECT_EQ(from_base64url("-_8"), "\xfb\xff");
+  for (const char* text : {"+/8", "Zg==", "Zg\n", "Z"}) EXPECT_EQ(from_base64url(text), std::nullopt) << text;
+}
+
 }  // namespace
 }  // namespace bellwether::base64_test
