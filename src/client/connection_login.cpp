@@ -1,7 +1,6 @@
 #include "client/connection_login.hpp"
 
 #include <chrono>
-#include <string_view>
 #include <utility>
 
 #include "transport/credentials.hpp"
@@ -9,12 +8,6 @@
 
 namespace bellwether::client {
 namespace {
-
-// Only the member can tell, because its clock and its leeway count. It says so in one of two sentences.
-bool says_jwt_has_expired(std::string_view message) {
-  return message.starts_with("the JWT has expired") ||
-         (message.starts_with("the JWT of ") && message.ends_with(" has expired"));
-}
 
 Error pending_because(std::string why) { return {std::make_error_code(login_pending), std::move(why)}; }
 
@@ -41,7 +34,8 @@ std::optional<Error> ConnectionLogin::on_error(const std::string& address, const
   const std::string why = address + ": " + answer.message;
   // The file may have been half written when it was read, or have been renewed since.
   if (is_outdated()) return pending_because(why);
-  if (says_jwt_has_expired(answer.message) && credentials_->awaits_renewal(std::chrono::steady_clock::now()))
+  // Only the member can tell whether the JWT has expired, because its clock and its leeway count.
+  if (answer.expired && credentials_->awaits_renewal(std::chrono::steady_clock::now()))
     return pending_because(why + " (the token file has no new one yet)");
   return std::nullopt;
 }

@@ -238,6 +238,7 @@ void fields(auto& io, Is<ErrorAnswer> auto& error) {
   io.optional("answering", error.answering);
   io.optional("missing", error.missing);
   io.optional("recovered_as", error.recovered_as);
+  io.optional("expired", error.expired);
 }
 
 std::span<const PacketRow> answer_rows() {

@@ -374,6 +374,8 @@ struct ErrorAnswer {
   std::optional<std::uint64_t> answering;  // no-majority: votes that answer, this node's included
   std::vector<LeaderInfo> missing;         // no-majority: who does not answer
   std::string recovered_as;                // wrong-cluster: what the asker's cluster goes on as
+  // This is true if a login was refused because its token or JWT has expired.
+  bool expired = false;
 };
 
 using PacketVariant =

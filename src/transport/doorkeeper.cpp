@@ -217,11 +217,12 @@ asio::awaitable<Doorkeeper::Verdict> Doorkeeper::judge_token(std::string token, 
   const access::Authenticated& grant = *wait->result;
   if (!stream.is_open() || (!grant && access::is_deferred(grant.error()))) co_return Gone{};
   if (grant) co_return Visitor{Standing::of(**grant)};
-  const char* hint = access::is_jwt(token)                        ? "docs/logins.md explains each check"
-                     : grant.error().code == std::errc::timed_out ? "make a new one with bellwetherctl token"
-                                                                  : "make one with bellwetherctl token";
-  co_return Refused{refusal(ErrorCode::refused, grant.error().what, hint),
-                    access::what_client_lacks(token, grant.error())};
+  ErrorAnswer answer = refusal(ErrorCode::refused, grant.error().what);
+  answer.expired = grant.error().code == std::errc::timed_out;
+  answer.hint = access::is_jwt(token) ? "docs/logins.md explains each check"
+                : answer.expired      ? "make a new one with bellwetherctl token"
+                                      : "make one with bellwetherctl token";
+  co_return Refused{std::move(answer), access::what_client_lacks(token, grant.error())};
 }
 
 Doorkeeper::Verdict Doorkeeper::judge_proof(const Login& login, Stream& stream) {

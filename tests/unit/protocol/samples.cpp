@@ -249,10 +249,12 @@ void add_status_and_error(std::vector<Sample>& all) {
   error.answering = 1;
   error.missing = {{NodeId{1}, "127.0.0.1:8001"}};
   error.recovered_as = "c2";
+  error.expired = true;
   all.push_back({error,
                  R"({"type":"error","code":"no-majority","message":"m","hint":"h",)"
                  R"("leader":{"id":3,"address":"127.0.0.1:8003"},"expected":8,"first_offset":5,"needed":2,)"
-                 R"("answering":1,"missing":[{"id":1,"address":"127.0.0.1:8001"}],"recovered_as":"c2"})"});
+                 R"("answering":1,"missing":[{"id":1,"address":"127.0.0.1:8001"}],"recovered_as":"c2",)"
+                 R"("expired":true})"});
 }
 
 void add_election(std::vector<Sample>& all) {
