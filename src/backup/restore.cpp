@@ -156,6 +156,7 @@ class Restoration {
     restored_.next_offset = state_.next_offset();
     restored_.named_topics = state_.logs().all().size() - 1;
     restored_.later_revocations = revocations_.count();
+    restored_.lost_revocations = revocations_.missing_from(state_.store().revoked());
     return std::move(restored_);
   }
 

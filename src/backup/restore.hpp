@@ -30,6 +30,8 @@ struct Restored {
   std::size_t named_topics = 0;       // beside `messages`
   std::uint64_t last_time_ms = 0;     // of the last entry that was kept; 0: none was
   std::size_t later_revocations = 0;  // kept although the log ends before them
+  // These later revocations exceed the limit of revoked names, so the new cluster lacks them.
+  std::vector<std::string> lost_revocations;
   // These topics have messages that expire as soon as the node runs.
   std::vector<std::string> expired_topics;
   std::vector<std::string> removed_retentions;

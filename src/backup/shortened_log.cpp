@@ -63,6 +63,15 @@ void LaterRevocations::collect(const state::Revoked& later, const state::Revoked
     const std::size_t blank = bearer.find(' ');
     add({.name = bearer.substr(blank + 1), .secrets = {bearer.substr(0, blank)}});
   }
+  of_later_states_.insert(later.names()->begin(), later.names()->end());
+}
+
+std::vector<std::string> LaterRevocations::missing_from(const state::Revoked& restored) const {
+  state::Revoked::Names missing;
+  for (const std::string& bearer : of_later_states_) {
+    if (!restored.has(bearer)) missing.insert(bearer.substr(bearer.find(' ') + 1));
+  }
+  return {missing.begin(), missing.end()};
 }
 
 void LaterRevocations::add(const command::Revoke& revocation) {

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "protocol/entry.hpp"
 #include "protocol/topic_ids.hpp"
@@ -44,12 +45,15 @@ class LaterRevocations {
   void collect(const state::Revoked& later, const state::Revoked& restored);
   std::size_t count() const { return count_; }
   bool has_login() const;
+  // Returns the names of the later states that did not fit into `restored` beside those of the restore point.
+  std::vector<std::string> missing_from(const state::Revoked& restored) const;
   EntryPtr as_entry(Index index, Ballot ballot, std::uint64_t time_ms) const;  // count() > 0
 
  private:
   void add(const command::Revoke& revocation);
 
   state::Revoked::Names names_;
+  state::Revoked::Names of_later_states_;
   std::string commands_;
   std::uint32_t count_ = 0;
 };

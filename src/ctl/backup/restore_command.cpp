@@ -24,9 +24,9 @@
 namespace bellwether::ctl {
 namespace {
 
-std::string line_of_topics(std::string text, const std::vector<std::string>& topics) {
-  for (const std::string& topic : topics) text += " " + topic;
-  return topics.empty() ? "" : text + "\n";
+std::string line_of_names(std::string text, const std::vector<std::string>& names) {
+  for (const std::string& name : names) text += " " + name;
+  return names.empty() ? "" : text + "\n";
 }
 
 // A client renews its restored lease as usual, and so never learns that a lock which it took later is free again.
@@ -89,17 +89,21 @@ std::string what_was_restored(const Options& options, const backup::Contents& co
     text += "more is missing: the first run of this backup has not finished\n";
   if (options.log_limit.offset || options.log_limit.time_ms)
     text += "the last restored change is from " + utc_time_in_words(restored.last_time_ms) + "\n";
-  if (restored.later_revocations > 0)
+  if (restored.later_revocations > 0 && restored.lost_revocations.empty())
     text += "names that were revoked after that are revoked here, too: " +
             std::to_string(restored.later_revocations) + "\n";
-  text += line_of_topics("the retention of these topics was removed:", restored.removed_retentions);
-  text += line_of_topics(
+  text += line_of_names(
+      "warning: the list of revoked names is full. Use a new secret or lift older revocations of logins, and "
+      "then revoke these names again, which can log in until then:",
+      restored.lost_revocations);
+  text += line_of_names("the retention of these topics was removed:", restored.removed_retentions);
+  text += line_of_names(
       "warning: unless you restore with --no-retention, the node deletes expired messages of these topics as "
       "soon as it starts:",
       restored.expired_topics);
   text +=
-      line_of_topics("warning: these topics may use offsets again, so reset consumers that store their own:",
-                     restored.topics_that_repeat_offsets);
+      line_of_names("warning: these topics may use offsets again, so reset consumers that store their own:",
+                    restored.topics_that_repeat_offsets);
   return text + warning_about_locks(restored.state.store().sessions());
 }
 

@@ -98,6 +98,26 @@ TEST_F(Restore, LI10RaisesTheLevelOnlyForALoginOfANewerBackup) {
   EXPECT_TRUE(restored.value().state.store().revoked().has(std::string(32, '0') + " sso:ann"));
 }
 
+// The names of the restore point and the later ones may each fit the limit, but not together. A restore once dropped
+// the excess silently.
+TEST_F(Restore, NamesTheLaterRevocationsThatExceedTheLimit) {
+  std::vector<std::string> secrets;
+  for (std::size_t i = 2; i < state::Revoked::names_max; ++i) secrets.push_back(std::to_string(i));
+  std::string commands;
+  for (std::size_t at = 0; at < secrets.size(); at += 200) {
+    const auto some = std::span(secrets).subspan(at, std::min<std::size_t>(200, secrets.size() - at));
+    command::write(commands, command::Revoke{.name = "old", .secrets = {some.begin(), some.end()}});
+  }
+  const CommandGroup group{.count = 50, .bytes = static_cast<std::uint32_t>(commands.size())};
+  back_up({make_entry(6, test::ballot, 1'006, Commands{{group}}, {Bytes::copy_of(commands)})});
+  LogLimit limit;
+  ASSERT_TRUE(limit.revoked_later.add({"sso:ann", {}}));
+  EXPECT_TRUE(restore_to(limit).value().lost_revocations.empty());
+  fs::remove_all(data());
+  ASSERT_TRUE(limit.revoked_later.add({"web", {"02865e", "02865f"}}));
+  EXPECT_EQ(restore_to(limit).value().lost_revocations, std::vector<std::string>{"web"});
+}
+
 TEST_F(Restore, EndsBeforeATime) {
   const auto restored = restore_to({.offset = {}, .time_ms = 1'003});
   ASSERT_TRUE(restored) << restored.error().what;
