@@ -60,6 +60,11 @@ class Node:
 
     def signal(self, number):
         self.process.send_signal(number)
+        if number == signal.SIGSTOP:
+            # The main thread takes the signal only after a sync, during which the disk thread serves in its place.
+            report = os.WSTOPPED | os.WNOHANG | os.WNOWAIT
+            until(lambda: not self.is_running() or os.waitid(os.P_PID, self.process.pid, report),
+                  f"all threads of {self.name} have stopped")
 
     def stop(self, number=SIGTERM):
         """Ends the node by a signal, and demands the exit status 0."""
