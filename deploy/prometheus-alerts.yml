@@ -53,12 +53,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has had no leader for a minute"
           description: "It may be cut off from the others; bellwetherctl status at that node lists the members that it cannot reach."
-      # Each node that has restarted may have handed the leadership over and got it back.
+      # Each node that has restarted may have handed the leadership over and got it back. A restart shows later than its
+      # handover, so the alert waits.
       - alert: BellwetherLeaderChangesOften
         expr: >
           increase(bellwether_leader_changes_total[10m]) > 3
           unless increase(bellwether_leader_changes_total[10m])
           <= on (job) group_left 3 + 2 * count by (job) (changes(process_start_time_seconds[10m]) > 0)
+        for: 1m
         labels: {severity: warning}
         annotations:
           summary: "The leader changed {{ $value | humanize }} times in ten minutes, as {{ $labels.instance }} saw it"
