@@ -199,6 +199,8 @@ class Connections(LongSiege):
             with self.connect(node) as connection:
                 self.assert_goes_on(connection)
                 flood = self.sockets(400, node)
-                answers = {one.recv(4096) for one in flood[120:]}  # closed without a word, if very many come at once
+                # The node has 100 connections, including those that were open before. It responds to 25 more at a
+                # time, and just closes the others.
+                answers = {one.recv(4096) for one in flood[100:]}
                 self.assertTrue(any(b'"busy"' in answer for answer in answers), answers)
                 self.assertEqual("done", connection.request({"type": "snapshot"})["type"])

@@ -146,6 +146,8 @@ class ConsumerProtocol(BackupTest):
         call(self.leader, "POST", "topics/orders/messages?partition=0", "one")
         self.assertEqual("one\n", tool("consumer.ConsoleConsumer", "--topic orders --group billing --from-beginning "
                                        "--max-messages 1 --command-property group.protocol=consumer"))
+        # The first run downloads the tools, and the node closes a connection that has sent nothing for 30 s.
+        self.connect()
         member = self.consumer("only").wait_for(4)
         self.assertEqual(4, len(re.findall("billing +orders .* 0 +only", group_tool("--describe"))))
         member.heartbeat(generation=-1)
