@@ -85,10 +85,15 @@ class Upgrade(ClusterTest):
         self.cluster.programs = new
         newer = self.cluster.add_node()
         until(lambda: b"run different versions" in self.cluster.ctl("doctor", at=newer).stdout, "doctor reports it")
-        # The older leader stores a silence like any key.
-        self.assertEqual(0, self.cluster.ctl("silence", "too-few-voters", at=newer).returncode)
+        # The older leader stores a silence like any key, but the first release has no key-value store.
+        has_store = self.put(older).status == 200
+        silenced = self.cluster.ctl("silence", "too-few-voters", at=newer)
+        self.assertEqual(0 if has_store else 1, silenced.returncode, silenced.stderr)
         older.stop()
         older.start()
+        if not has_store:
+            self.assertIn(b"older release", silenced.stderr)
+            until(lambda: self.cluster.ctl("silence", "too-few-voters", at=newer).returncode == 0, "it is silenced")
         until(lambda: self.cluster.ctl("doctor", at=newer).returncode == 0, "doctor reports nothing")
 
     def test_a_classic_group_notices_nothing_and_the_consumer_protocol_waits(self) -> None:
