@@ -18,6 +18,7 @@ target_compile_options(bellwether_compile_options INTERFACE -w -fexceptions -frt
 # The layers are joined as machine code (client.cmake), which objects for link-time optimization do not hold.
 target_compile_options(bellwether_compile_options INTERFACE -fno-lto)
 target_include_directories(bellwether_compile_options INTERFACE ${PROJECT_SOURCE_DIR}/src)
+target_compile_definitions(bellwether_compile_options INTERFACE BELLWETHER_VERSION="${bellwether_version}")
 set(CMAKE_UNITY_BUILD ON)
 set(CMAKE_UNITY_BUILD_BATCH_SIZE 0)
 

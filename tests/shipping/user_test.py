@@ -147,6 +147,17 @@ class Included(UserTest):
         self.assertFalse((self.folder / "prefix").exists())
         self.assertEqual([], [*(self.folder / "with").rglob("CPack*"), *(self.folder / "with").rglob("CTest*")])
 
+    def test_the_sources_get_the_macros_of_our_own_build(self) -> None:
+        # The library once did not compile inside another project, because BELLWETHER_VERSION was missing there.
+        def macros_in(build: pathlib.Path) -> set[str]:
+            return {word for entry in json.loads((build / "compile_commands.json").read_text())
+                    if "/src/transport/" in entry["file"]
+                    for word in entry["command"].split() if word.startswith("-DBELLWETHER_")}
+
+        self.configure("with", f"-DCHECKOUT={TOP}")
+        self.assertTrue(macros_in(BUILD))
+        self.assertEqual(macros_in(BUILD), macros_in(self.folder / "with"))
+
     def test_one_message_names_the_missing_packages(self) -> None:
         said = self.configure("bare", f"-DCHECKOUT={TOP}", f"-DCMAKE_FIND_ROOT_PATH={self.folder}/empty",
                               "-DCMAKE_FIND_ROOT_PATH_MODE_INCLUDE=ONLY", status=1)
