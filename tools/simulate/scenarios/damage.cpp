@@ -244,9 +244,10 @@ void what_all_have_lost_does_not_keep_back_the_rest(const Life& life) {
   rot.stage.expect_progress(10);
 }
 
-// A deposed leader has them, and some more of its own, for which the new one begins at its decided index: it learns that
-// they are decided from the leader alone, which cannot send them.
-// The new leader once waited for them for ever, because members gave away only what they knew as decided.
+// A deposed leader has the only readable copy of some entries, and does not know that they are decided. The new leader
+// once waited for them for ever, because members gave away only what they knew as decided.
+// A leader that hears the holder soon tells it of the decision. So in half of the runs the damage hits the follower,
+// and only the follower hears the holder.
 void a_copy_that_its_holder_does_not_know_as_decided_is_as_good(const Life& life) {
   Rot rot(life);
   const NodeId old = rot.leader;
@@ -266,11 +267,21 @@ void a_copy_that_its_holder_does_not_know_as_decided_is_as_good(const Life& life
   rot.cluster.start(third);
   rot.stage.wait_until([&] { return rot.stage.replica(third).decided() > rot.last; }, 20, "they are decided");
   rot.cluster.run_for(rounds(2));
-  rot.cluster.checkpoint(third);
-  rot.cluster.compact(third, rot.stage.replica(third).decided());
-  rot.strike(rot.stage.steady_leader(0));
+  const bool hits_follower = life.seed % 4 >= 2;
+  const NodeId leader = rot.stage.steady_leader(0);
+  const NodeId follower = leader == next ? third : next;
+  const NodeId dropper = hits_follower ? leader : follower;
+  rot.cluster.checkpoint(dropper);
+  rot.cluster.compact(dropper, rot.stage.replica(dropper).decided());
+  rot.strike(hits_follower ? follower : leader);
   const Index all = rot.stage.replica(next).last();
   rot.cluster.heal_all();
+  if (hits_follower) {
+    rot.cluster.cut_one_way(old, leader, true);
+    rot.expect_repaired(follower);
+    rot.stage.expect(rot.stage.replica(old).decided() < rot.first, "the holder still knows of no decision");
+    rot.cluster.heal_all();
+  }
   rot.stage.wait_until([&] { return rot.stage.replica(old).decided() >= all; }, 30,
                        "the old leader catches up");
 }
