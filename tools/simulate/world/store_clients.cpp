@@ -110,6 +110,15 @@ void StoreClients::follow(std::optional<NodeId>& target, const Refused& refused)
 void StoreClients::check_liveness() {
   if (!cluster_.checkers().store().is_in_use()) return;
   is_stopped_ = false;
+  // The first revocation of a login needs every member's level, which a member that stays down cannot tell (KV11).
+  bool is_any_down = false;
+  bool has_level = false;
+  for (const auto& [id, machine] : cluster_.machines()) {
+    is_any_down |= !machine.is_running();
+    has_level |=
+        machine.is_running() && machine.replica->decided_state().level() >= state::login_revocations_level;
+  }
+  if (is_any_down && !has_level) revokes_logins_ = false;
   add_caller(4.0);
   const Caller& fresh = callers_.back();
   if (!cluster_.run_until([&] { return fresh.numbering.last >= 1; }, rounds(30)))

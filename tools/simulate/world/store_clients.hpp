@@ -75,7 +75,7 @@ class StoreClients {
   Cluster& cluster_;
   const Subject subject_;
   // A login's revocation raises the log to its level, so most runs have none, and keep testing the lower levels.
-  const bool revokes_logins_;
+  bool revokes_logins_;
   Random random_;  // apart from the cluster's
   std::deque<Caller> callers_;
   std::deque<std::string> values_;             // that the next command shows
