@@ -89,6 +89,7 @@ bool Leader::end_round() {
   hand_over_to(hand_over_.successor_for_priority());
   if (auto change = membership().due_change()) apply(*std::move(change));
   end_what_is_over();
+  enable_login_revocations();
   replicator_.begin_round();
   follow_space();
   return false;
@@ -340,6 +341,16 @@ void Leader::enable_retention() {
   if (core_.log.tail_state().has_retention() || !members_of_older_releases(state::retention_level).empty())
     return;
   append_entry(RaiseLevel{state::retention_level});
+}
+
+// A revocation is urgent, and a member that is down by then could not tell its level. So the level is raised in advance (LI10).
+void Leader::enable_login_revocations() {
+  if (!core_.options.accepts_logins || core_.log.tail_state().level() >= state::login_revocations_level)
+    return;
+  if (core_.bully.is_suspended() || is_handing_over() || !has_kept_space()) return;
+  if (!members_of_older_releases(state::login_revocations_level).empty()) return;
+  enable_retention();
+  append_entry(RaiseLevel{state::login_revocations_level});
 }
 
 // A member counts until its removal is decided. Until then it may stand for election, and would be sent what it lacks.

@@ -131,6 +131,7 @@ class Leader {
   void end_what_is_over();
   void append_due_ends();
   bool raise_level(RequestId request, std::uint32_t level);  // false: not now, and the request was told why
+  void enable_login_revocations();
   std::string members_of_older_releases(std::uint32_t level) const;
   void answer_repeated(RequestId request, const Group& group, Ticks since);
   bool answer_repeated(RequestId request, const CommandGroup& group,

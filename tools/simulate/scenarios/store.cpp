@@ -193,6 +193,29 @@ void the_store_waits_until_all_members_know_it(const Life& life) {
   revision_of(stage, leader, put(1, "a", "1"));
 }
 
+// After the restart, no running member knows the release of the one that is down (LI10).
+void a_login_is_revoked_while_a_member_is_down(const Life& life) {
+  Shape shape = shape_of(life, 3);
+  shape.accepts_logins = true;
+  Stage stage(shape);
+  const NodeId absent{3};
+  const auto restart_with = [&](std::uint32_t level) {
+    stage.cluster.crash(absent);
+    stage.cluster.machine(absent).level = level;
+    stage.cluster.start(absent);
+    const NodeId leader = stage.steady_leader(20);
+    stage.cluster.run_for(rounds(4));
+    return leader;
+  };
+  const NodeId leader = restart_with(state::login_revocations_level - 1);
+  stage.expect(!stage.replica(leader).tail_state().has_store(),
+               "the level stays while a member runs an older release");
+  restart_with(state::login_revocations_level);
+  for (const NodeId id : stage.cluster.ids()) stage.cluster.crash(id);
+  for (const NodeId id : stage.others(absent)) stage.cluster.start(id);
+  revision_of(stage, stage.next_leader(20), group_of_one(1, command::Revoke{"sso:demo", {"0a"}}));
+}
+
 // Returns a member that runs an older release, and whose removal the leader has begun.
 NodeId begin_to_remove_an_older_release(Stage& stage, NodeId leader) {
   const NodeId older = stage.other_than(leader);
@@ -386,6 +409,8 @@ std::vector<Scenario> store_scenarios() {
        a_restart_from_a_checkpoint_keeps_the_store},
       {"older-release", "", "the store is refused until every member knows it",
        the_store_waits_until_all_members_know_it},
+      {"first-revocation", "", "the first revocation of a login succeeds while a member is down",
+       a_login_is_revoked_while_a_member_is_down},
       {"removed-older-release", "", "a removed member with an older release gets no commands",
        a_removed_member_with_an_older_release_gets_no_commands},
       {"older-candidate", "", "a candidate with an older release gets no commands",
