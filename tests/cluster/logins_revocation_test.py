@@ -107,6 +107,17 @@ class RevokedLogin(LoginsTest):
         self.wait_until_served(self.ann, leader)
         self.assertIn("was revoked", refusal(leader, self.bob))
 
+    def test_the_first_one_needs_only_a_majority(self) -> None:
+        absent, *others = self.cluster.start(3)
+        for node in (absent, *others):
+            node.kill()
+        for node in others:
+            node.start()
+        self.wait_until_served(self.ann, *others)
+        self.revoke("sso:ann")
+        for node in others:
+            self.assertIn("was revoked", refusal(node, self.ann))
+
     def test_the_question_knows_a_shortened_name_by_its_long_form(self) -> None:
         [node] = self.cluster.start(1)
         subject = "system:serviceaccount:a-long-namespace:an-even-longer-name-of-an-account"
