@@ -9,6 +9,11 @@
 namespace bellwether::client {
 namespace {
 
+constexpr const char* interrupted_snapshot =
+    " in the middle of a snapshot, whose transfer cannot resume. If you log in with a JWT, use one that "
+    "outlasts "
+    "the transfer, or a token";
+
 std::errc code_for(ErrorCode code) {
   if (code == ErrorCode::unknown_type) return std::errc::not_supported;
   if (code == ErrorCode::offset_dropped) return std::errc::result_out_of_range;
@@ -40,6 +45,7 @@ asio::awaitable<Result<void>> BackupStream::run(std::string address, std::chrono
   while (step && *step == Step::more) {
     (*member)->expect_answer(silence);
     Result<void> more = co_await (*member)->receive();
+    if (!more && order_.is_in_snapshot()) more.error().what += interrupted_snapshot;
     if (!more) co_return more;
     while (step && *step == Step::more) {
       const std::optional<Result<Tagged>> packet = (*member)->take_received();

@@ -4,6 +4,7 @@ import os
 import time
 import unittest
 
+from archive_test import oldest_segment
 from case import programs, thorough
 from full_disk_test import SMALL, SmallDisk
 from harness import network
@@ -23,7 +24,8 @@ class LoginsOverSlowLink(WithLogins):
         self.issuer.write_logins({"team": "all"}, keys="keys.json")
         self.cluster = network.NetworkCluster(programs())
         self.addCleanup(self.cluster.close)
-        self.cluster.add_node().host.limit_at_switch(20)
+        self.cluster.flags = ["--quiet", "--retain-bytes", "64M"]
+        self.node = self.cluster.add_node()
         self.jwt = JwtFile(self.addCleanup, self.issuer, self.access)
 
     def outlive_jwts(self, program, *arguments, stdin=""):
@@ -36,6 +38,7 @@ class LoginsOverSlowLink(WithLogins):
 
     @thorough("each transfer has to outlast several JWTs")
     def test_a_producer_a_consumer_and_a_backup_resume_after_each_expiry(self):
+        self.node.host.limit_at_switch(20)
         lines = [f"line-{number}-{os.urandom(500).hex()}" for number in range(12_000)]
         self.outlive_jwts("bellwether-producer", "--stdin", stdin="\n".join(lines))
         read = self.outlive_jwts("bellwetherctl", "tail").splitlines()
@@ -43,6 +46,17 @@ class LoginsOverSlowLink(WithLogins):
         backup = self.access.folder / "backup"
         self.outlive_jwts("bellwetherctl", "backup", backup)
         self.expect_exit(0, "holds messages 0 to 11999", self.start("bellwetherctl", "check", backup))
+
+    @thorough("the log has to outgrow a segment")
+    def test_a_backup_whose_snapshot_outlasts_each_jwt_says_so(self):
+        for number in range(120):
+            self.assertEqual(0, self.cluster.ctl("put", f"key-{number}", os.urandom(50_000).hex()).returncode)
+        producer = self.start("bellwether-producer", "--stdin", *self.jwt.flags)
+        producer.communicate((b"x" * 50_000 + b"\n") * 3000, timeout=120)
+        until(lambda: oldest_segment(self.node) > 1, "a backup has to begin with a snapshot")
+        self.node.host.limit_at_switch(20)
+        self.expect_exit(1, "use one that outlasts the transfer",
+                         self.start("bellwetherctl", "backup", self.access.folder / "backup", *self.jwt.flags))
 
 
 @unittest.skipUnless(os.geteuid() == 0, "only root can mount a small file system")
