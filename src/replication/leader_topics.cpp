@@ -47,15 +47,6 @@ void Leader::append_to(RequestId request, Group group, Bytes messages, AppendTer
   core_.log.open_tail().note_unlogged_checksum(group);
 }
 
-// Producers go on during an upgrade, so no batch is refused for the lack of this level.
-void Leader::enable_batch_checksums() {
-  if (core_.log.tail_state().has_batch_checksums() || !has_kept_space() ||
-      !members_of_older_releases(state::batch_checksums_level).empty())
-    return;
-  enable_retention();
-  append_entry(RaiseLevel{state::batch_checksums_level});
-}
-
 // Returns null if the request has got its answer, or will get it.
 const state::Topic* Leader::log_for(RequestId request, const Destination& to, bool may_make) {
   if (!core_.log.tail_state().has_logs() && !raise_level(request, state::logs_level)) return nullptr;

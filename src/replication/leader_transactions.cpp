@@ -33,14 +33,6 @@ TransactionRules Leader::transaction_rules() const {
   return {core_.log.tail_state(), inherited_clock_ms_ + deadlines_.clock(), core_.wall_ms};
 }
 
-// Transactions also work at level 5, so no request is refused for the lack of this level.
-void Leader::enable_transaction_details() {
-  const state::Tables& tail = core_.log.tail_state();
-  if (tail.level() == state::transactions_level && has_kept_space() &&
-      members_of_older_releases(state::transaction_details_level).empty())
-    append_entry(RaiseLevel{state::transaction_details_level});
-}
-
 void Leader::transact(RequestId request, const txn::Request& call) {
   using Action = txn::Request::Action;
   const bool lacks_level = core_.log.tail_state().level() < state::transactions_level;
