@@ -106,9 +106,11 @@ class Worker(Scene):
         self.until_billed(number)
 
     def place(self) -> int:
-        readers = self.cluster.get("/v1/readers")["readers"]
-        return self.cluster.get("/v1/readers/billing")["logs"][0]["places"][0]["next"] if any(
-            reader["logs"] for reader in readers) else 0
+        if not any(group["topics"] for group in self.cluster.get("/v1/groups")["groups"]):
+            return 0
+        # A group lists a topic as soon as it is assigned, and has no offset in it until its first commit.
+        topics = self.cluster.get("/v1/groups/billing")["topics"]
+        return max((int(committed["offset"]) for topic in topics for committed in topic["offsets"]), default=0)
 
     def end(self, steps: int) -> str:
         # The second of these orders does not fit into the worker's pipe, so the worker stalls within bill().
