@@ -3,7 +3,7 @@ import os
 import subprocess
 import unittest
 
-from case import ClusterTest, thorough
+from case import SANITIZED, ClusterTest, thorough
 from full_disk_test import SmallDisk
 from harness import packets
 from harness.cluster import Node
@@ -24,6 +24,9 @@ def append_to(node: Node, topic: str) -> str:
 
 @unittest.skipUnless(os.geteuid() == 0, "only root can mount a small file system")
 class KeptSpace(ClusterTest):
+    # A put waits up to 5 s for the cleaner, which needs about that long with a sanitizer beside other tests.
+    alone = SANITIZED
+
     def start(self, *sizes: str) -> Node:
         """Starts a member on each disk, and returns the leader."""
         for size in sizes:
