@@ -91,6 +91,7 @@ class Revoked(ClusterTest):
         status, body = self.curl(away, "/v1/messages", "billing")
         self.assertEqual(503, status)
         self.assertNotIn("a secret", body)
+        self.assertEqual(500, self.curl(away, "/v1/kv/x", "billing")[0])
         login = json.dumps({"type": "login", "token": self.access.token("billing", "all")}).encode() + b"\n"
         refused = said_to_packets(away, login + b'{"type":"tail","local":true}\n')
         self.assertEqual("no-leader", refused["code"])
@@ -98,6 +99,16 @@ class Revoked(ClusterTest):
             node.start()
         until(lambda: self.curl(away, "/v1/status", "billing")[0] == 401, "it has heard from the others")
         self.assertEqual(200, self.curl(away, "/v1/messages", "web")[0])
+
+    def test_names_that_are_not_known_yet_get_the_error_that_each_client_retries(self):
+        """Patroni demoted its primary when a starting member responded to a Consul call with 503."""
+        absent, node = self.cluster.new_node(), self.cluster.new_node()
+        node.start("--clusterip", absent.address, "--join-timeout", "60")
+        until(lambda: self.curl(node, "/v1/messages", "web")[0] == 503, "the node responds")
+        self.assertEqual((500, "No cluster leader: this node has not joined a cluster yet\n"),
+                         self.curl(node, "/v1/kv/x", "web"))
+        status, body = self.curl(node, "/v3/kv/range", "web", "-d", '{"key": "eA=="}')
+        self.assertEqual((503, 14), (status, json.loads(body)["code"]))
 
 
 class RevokingScript(unittest.TestCase):

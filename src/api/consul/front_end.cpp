@@ -131,6 +131,8 @@ void FrontEnd::reword(const http::Request&, http::Refusal& refusal) const {
   refusal.body = refusal.why.message + "\n";
   // Consul's clients retry only after a 500, and would give up a lock after a 503.
   refusal.status = refusal.status == 503 ? 500 : 403;
+  // Bellwether's own clients ask another member after these words.
+  if (refusal.why.code == ErrorCode::no_leader) refusal.body.insert(0, "No cluster leader: ");
   if (refusal.status == 500) return;
   refusal.body = refusal.is_about_jwt ? "Permission denied: " + refusal.body : "Permission denied";
 }

@@ -36,7 +36,7 @@ class FrontEnd {
   // A longer body is refused by the head of its request, before any of it is kept.
   virtual std::size_t body_bytes_max(std::string_view) const { return limits::body_bytes_max; }
   // Puts a refusal into the words that the clients of this front end understand. Its status is 401 if the call lacks a
-  // valid token, and 503 if its JWT cannot be verified at the moment.
+  // valid token, and 503 if its token cannot be verified at the moment.
   virtual void reword(const Request& request, Refusal& refusal) const = 0;
 };
 

@@ -350,7 +350,12 @@ void Session::begin_span(Request& request, const Route* const* route) {
 asio::awaitable<std::optional<Response>> Session::learn_revoked(const Request& request) {
   Question question = [this](service::Service::OnAnswered done) { service_.learn_revoked(std::move(done)); };
   const Packet learnt = co_await ask(std::move(question));
-  if (std::holds_alternative<ErrorAnswer>(learnt)) co_return response_of(learnt);
+  if (const auto* error = std::get_if<ErrorAnswer>(&learnt)) {
+    if (!front_end_ || !front_end_->has(target_of(request).path)) co_return response_of(learnt);
+    Refusal deferral = refuse(503, ErrorCode::no_leader, error->message);
+    front_end_->reword(request, deferral);
+    co_return response_of(deferral);
+  }
   auto refusal = refuse_stranger(request);
   if (permission_.has_unverified()) refusal = co_await verify_jwt(request);
   if (refusal) co_return response_of(*refusal);
