@@ -11,8 +11,7 @@ namespace {
 
 constexpr const char* interrupted_snapshot =
     " in the middle of a snapshot, whose transfer cannot resume. If you log in with a JWT, use one that "
-    "outlasts "
-    "the transfer, or a token";
+    "outlasts the transfer, or a token";
 
 std::errc code_for(ErrorCode code) {
   if (code == ErrorCode::unknown_type) return std::errc::not_supported;
