@@ -62,10 +62,11 @@ bool Departure::somebody_else_leads() const {
 }
 
 // ---- membership
-// By what is decided: whoever was removed as the last but one is still to be told.
+// Another voter needs this node until its removal is decided, and as soon as its promotion is in the log.
 bool Departure::can_be_missed() const {
   const auto& members = engine_.replica().decided_state().members();
-  return !members.is_voter(self_) || members.voters().size() > 1;
+  return !members.is_voter(self_) || members.voters().size() > 1 ||
+         engine_.replica().tail_state().members().voters().size() > 1;
 }
 
 asio::awaitable<Departure::Result> Departure::leave() {

@@ -265,10 +265,18 @@ class SigintOfAll(ClusterTest):
 
     @thorough("the simulator shows it: scenario leave-of-two")
     def test_at_once_tells_the_one_that_left_though_the_disk_of_the_last_is_slow(self):
+        self.interrupt_both(delay_during_join_ms=0)
+
+    def test_at_once_lets_the_one_leave_whose_promotion_is_not_committed(self):
+        """The leader took itself for the last voter, and stopped before the other one could leave."""
+        self.interrupt_both(delay_during_join_ms=700)
+
+    def interrupt_both(self, delay_during_join_ms):
         first = self.cluster.new_node()
         disk = FaultyDisk(first)
         first.start("--makeMasterOnError", "--clusterip", first.address, "--join-timeout", "1")
         until(lambda: self.cluster.is_voter(first), "it leads")
+        disk.set("sync", delay_ms=delay_during_join_ms)
         second = self.cluster.add_node()
         self.cluster.wait_until_whole(2)
         disk.set("sync", delay_ms=200)
