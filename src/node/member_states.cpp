@@ -32,7 +32,7 @@ void MemberStates::on_hello(NodeId from, const std::string& outside_address, con
 
 void MemberStates::on_heartbeat(NodeId from, const HeartbeatRequest& heartbeat) {
   Member& member = members_[from];
-  // A repeated heartbeat says nothing about the log. In the oldest release no heartbeat does.
+  // A repeated heartbeat may say nothing about the log. In the oldest release no heartbeat does.
   if (heartbeat.sure || heartbeat.in_doubt || member.release.empty()) {
     member.has = heartbeat.sure ? heartbeat.sure->index : 0;
     member.reported_at = stepped_at_;
@@ -42,8 +42,11 @@ void MemberStates::on_heartbeat(NodeId from, const HeartbeatRequest& heartbeat) 
 }
 
 void MemberStates::on_accept(const Accept& accept) {
-  committed_by_accept_ = accept.decided;
-  accepted_at_ = stepped_at_;
+  // The probe with which a leader asks a member for the end of its log omits the commit index (L4).
+  if (accept.decided == 0) return;
+  Member& sender = members_[accept.ballot.id];
+  sender.committed = accept.decided;
+  sender.reported_at = stepped_at_;
 }
 
 void MemberStates::on_step(const replication::Replica& replica, Time now) {
@@ -58,8 +61,8 @@ void MemberStates::on_step(const replication::Replica& replica, Time now) {
     own.leader_reported_at = now;
   } else if (leader) {
     const Member& leading = members_[*leader];
-    committed_ = std::max({committed_, committed_by_accept_, leading.has});
-    own.leader_reported_at = std::max(accepted_at_, leading.reported_at);
+    committed_ = std::max({committed_, leading.committed, leading.has});
+    own.leader_reported_at = leading.reported_at;
   }
   own.committed = committed_;
   own_.observe(own, now);

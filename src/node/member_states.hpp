@@ -46,6 +46,8 @@ class MemberStates {
   struct Member {
     // The entries up to this one are committed and on the member's disk.
     Index has = 0;
+    // As the leader, the member last said in an Accept that the log is committed up to this index.
+    Index committed = 0;
     Time reported_at = Time::min();
     InSync in_sync;
     bool has_stopped = false;
@@ -66,9 +68,6 @@ class MemberStates {
   bool is_majority_down_ = false;
   OwnSync own_;
   Index committed_ = 0;
-  // The leader's last Accept said that the log is committed up to this index.
-  Index committed_by_accept_ = 0;
-  Time accepted_at_ = Time::min();
   // This is the highest committed index in the heartbeats of the members that answer.
   Index committed_by_others_ = 0;
   // Messages arrive between two steps, and count as received at the earlier one.
