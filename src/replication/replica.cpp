@@ -53,7 +53,11 @@ void Replica::on_link_up(NodeId peer) {
   impl.core.bully.on_link_up(peer);
   if (!impl.takes_part()) return;
   if (impl.doubt) return impl.doubt->on_link_up(peer);
-  if (!impl.core.bully.has_answered(peer)) impl.core.send(peer, impl.core.bully.ask_again(peer));  // E11
+  if (!impl.core.bully.has_answered(peer)) {  // E11
+    HeartbeatRequest request = impl.core.bully.ask_again(peer);
+    request.sure = impl.core.log.sure();
+    impl.core.send(peer, std::move(request));
+  }
   if (impl.leader) impl.leader->on_link_up(peer);
 }
 

@@ -41,6 +41,13 @@ TEST(FollowerRules, D6AHeldPromiseIsDroppedForAHigherBallot) {
   EXPECT_FALSE(f.table.sent_to<Promise>(n3));
 }
 
+TEST(FollowerRules, E11TheHeartbeatOnANewLinkHasTheCommitIndex) {
+  Follower f;
+  f.table.sent<HeartbeatRequest>();
+  f.table.step([](Replica& replica) { replica.on_link_up(n2); });
+  EXPECT_EQ(f.table.sent_to<HeartbeatRequest>(n2).value().sure.value().index, f.table.formed);
+}
+
 // Members that lost a leader by turns once began each other's rounds again before they were over, and elected nobody for
 // many rounds.
 TEST(FollowerRules, E10ALossThatInterruptsAnUrgentRoundDoesNotMakeItLonger) {
