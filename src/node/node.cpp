@@ -53,6 +53,7 @@ replication::Options core_options(const Options& options, const storage::Identit
   core.heartbeat = static_cast<replication::Ticks>(options.heartbeat.count());
   core.evict_rounds = options.evict_rounds;
   core.serves_strangers = options.allow_open;
+  core.requires_authentication = options.is_closed();
   core.accepts_logins = !options.logins_file.empty();
   core.paces_producers = !options.no_pacing;
   core.makes_logs = !options.no_new_logs;

@@ -70,6 +70,8 @@ void Leader::enable_login_revocations() {
 
 // A member counts until its removal is decided. Until then it may stand for election, and would be sent what it lacks.
 std::string Leader::members_of_older_releases(std::uint32_t level) const {
+  // Every release that can authenticate has the store, so a member that is down does not hold up a token's revocation.
+  if (level <= state::store_level && core_.options.requires_authentication) return {};
   std::map<NodeId, state::Member> members = core_.log.decided_state().members().all();
   members.insert(core_.config().all().begin(), core_.config().all().end());
   std::string older;

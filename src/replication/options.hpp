@@ -59,6 +59,8 @@ struct Options {
   std::uint64_t waiting_commands_bytes_max = 64 * limits::mib;
   // The node also takes requests of clients without a name (docs/internals/security.md, SC23).
   bool serves_strangers = false;
+  // The node requires authentication, so a release of level 1 cannot connect to it (docs/internals/store.md, KV11).
+  bool requires_authentication = false;
   // The node accepts JWTs, so the log has to be ready for their revocation (docs/internals/logins.md, LI10).
   bool accepts_logins = false;
   // As the leader, this node makes a log for its first message (docs/internals/logs.md, LG5).

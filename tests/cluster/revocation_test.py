@@ -100,6 +100,17 @@ class Revoked(ClusterTest):
         until(lambda: self.curl(away, "/v1/status", "billing")[0] == 401, "it has heard from the others")
         self.assertEqual(200, self.curl(away, "/v1/messages", "web")[0])
 
+    def test_the_first_one_needs_only_a_majority(self):
+        absent, *others = self.cluster.nodes
+        self.cluster.wait_until_whole(3)
+        for node in (absent, *others):
+            node.kill()
+        for node in others:
+            node.start()
+        until(lambda: self.curl(others[0], "/v1/messages", "billing")[0] == 200, "the majority has a leader")
+        self.revoke("billing")
+        until(lambda: all(self.curl(node, "/v1/status", "billing")[0] == 401 for node in others), "both refuse it")
+
     def test_names_that_are_not_known_yet_get_the_error_that_each_client_retries(self):
         """Patroni demoted its primary when a starting member responded to a Consul call with 503."""
         absent, node = self.cluster.new_node(), self.cluster.new_node()

@@ -216,6 +216,22 @@ void a_login_is_revoked_while_a_member_is_down(const Life& life) {
   revision_of(stage, stage.next_leader(20), group_of_one(1, command::Revoke{"sso:demo", {"0a"}}));
 }
 
+// A token's revocation may be the first use of the key-value store (KV11).
+void a_token_is_revoked_while_a_member_is_down(const Life& life) {
+  Shape shape = shape_of(life, 3);
+  shape.requires_authentication = true;
+  Stage stage(shape);
+  const NodeId absent{3};
+  stage.steady_leader(20);
+  for (const NodeId id : stage.cluster.ids()) stage.cluster.crash(id);
+  for (const NodeId id : stage.others(absent)) stage.cluster.start(id);
+  const NodeId leader = stage.next_leader(20);
+  revision_of(stage, leader, group_of_one(1, command::Revoke{"billing", {"0a"}}));
+  const auto of_a_login = group_of_one(2, command::Revoke{"sso:demo", {"0a"}});
+  stage.expect(refusal(answer_to(stage, leader, of_a_login)) == ErrorCode::version,
+               "a higher level still needs the release of every member");
+}
+
 // Returns a member that runs an older release, and whose removal the leader has begun.
 NodeId begin_to_remove_an_older_release(Stage& stage, NodeId leader) {
   const NodeId older = stage.other_than(leader);
@@ -411,6 +427,8 @@ std::vector<Scenario> store_scenarios() {
        the_store_waits_until_all_members_know_it},
       {"first-revocation", "", "the first revocation of a login succeeds while a member is down",
        a_login_is_revoked_while_a_member_is_down},
+      {"first-token-revocation", "", "the first revocation of a token succeeds while a member is down",
+       a_token_is_revoked_while_a_member_is_down},
       {"removed-older-release", "", "a removed member with an older release gets no commands",
        a_removed_member_with_an_older_release_gets_no_commands},
       {"older-candidate", "", "a candidate with an older release gets no commands",

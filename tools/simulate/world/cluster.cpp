@@ -149,6 +149,7 @@ replication::Options Cluster::options_of(const Machine& machine) const {
   options.snapshot_chunk_bytes = shape.snapshot_chunk_bytes;
   options.history = shape.history;
   options.history.raises_level &= machine.level >= state::deletion_map_level;
+  options.requires_authentication = shape.requires_authentication;
   options.accepts_logins = shape.accepts_logins && machine.level >= state::login_revocations_level;
   options.small_entry = shape.small_entry;
   options.waiting_commands_bytes_max = shape.waiting_commands_bytes_max;
