@@ -3,6 +3,7 @@
 #pragma once
 
 #include "api/http/exchange.hpp"
+#include "api/http/response.hpp"
 
 namespace bellwether::http {
 

@@ -21,8 +21,11 @@
 #include "protocol/plain_json.hpp"
 
 namespace bellwether::ctl {
+namespace {
 
 using Json = nlohmann::json;
+
+}  // namespace
 
 Result<Json> ask_for_json(const Options& options, const client::HttpCall& call) {
   return ask_http(options.members, options.timeout, call, terms_about_logs())
