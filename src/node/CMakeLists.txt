@@ -15,7 +15,8 @@ bellwether_layer(node
     report/catch_up.cpp report/clock_watch.cpp report/security_watch.cpp report/election_history.cpp report/log.cpp
     report/topic_metrics.cpp report/member_metrics.cpp report/retention_watch.cpp report/disk_watch.cpp report/limit_watch.cpp
     report/link_watch.cpp report/metrics.cpp report/notices.cpp report/status.cpp report/step_meter.cpp report/story.cpp report/traces.cpp
-    links/address_book.cpp links/inbound.cpp links/member_names.cpp links/peers.cpp links/remembered_addresses.cpp links/uplink.cpp
+    links/address_book.cpp links/inbound.cpp links/member_file.cpp links/member_names.cpp links/peers.cpp
+    links/remembered_addresses.cpp links/uplink.cpp
     engine/append_queue.cpp engine/compactor.cpp engine/durable_signal.cpp engine/engine.cpp engine/entry_attacher.cpp engine/entry_cache.cpp
     engine/leader_line.cpp engine/leader_spans.cpp engine/repairs.cpp engine/requests.cpp engine/small_writes.cpp engine/snapshot_decoder.cpp
     engine/state_attacher.cpp engine/workers.cpp

@@ -143,7 +143,9 @@ void Dispatcher::take(const Asker& asker, Hello hello) {
   }
   asker.connection->become_peer(
       lifetime_.guard([this, from = hello.from] { engine_.step()->on_receiving(from); }));
-  answer(asker, Packet(inbound_.own_hello(hello.from)));
+  Hello response = inbound_.own_hello(hello.from);
+  if (!hello.is_bypass) response.levels = engine_.replica().levels();
+  answer(asker, Packet(std::move(response)));
   if (!hello.is_bypass) events_.on_hello(hello);
 }
 
@@ -152,6 +154,10 @@ void Dispatcher::take(const Asker& asker, Message message) {
   if (!from) {
     return refuse_and_close(asker, refusal(ErrorCode::not_a_member, "a member must send a hello first"));
   }
+  // A downgraded member may have been admitted just before the rise of the level was committed.
+  const std::uint32_t level = engine_.replica().decided_state().level();
+  if (engine_.replica().level_of(*from).value_or(level) < level)
+    return refuse_and_close(asker, refusal_of_older_release(*from));
   asker.connection->no_answer(asker.slot);
   const auto step = engine_.step();
   const auto bytes = entry_bytes(message);

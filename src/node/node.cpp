@@ -54,7 +54,6 @@ replication::Options core_options(const Options& options, const storage::Identit
   core.evict_rounds = options.evict_rounds;
   core.serves_strangers = options.allow_open;
   core.requires_authentication = options.is_closed();
-  core.accepts_logins = !options.logins_file.empty();
   core.paces_producers = !options.no_pacing;
   core.makes_logs = !options.no_new_logs;
   core.new_topics = {options.default_partitions,
@@ -99,6 +98,7 @@ Node::Node(asio::io_context& io, const Options& options, storage::DataDirectory&
       identity_(std::move(identity)),
       own_(own_name(options, identity_, stable)),
       addresses_(own_.id, own_.address, identity_.contacts),
+      levels_(directory.path(), own_.cluster),
       metrics_(metrics),
       events_(std::move(events)),
       printer_(printer_for(options)),
@@ -133,7 +133,7 @@ Node::Node(asio::io_context& io, const Options& options, storage::DataDirectory&
     vitals.other_cluster_at = other_clusters_.found_at();
   });
   follow_configuration();
-  engine_.step();  // the first one
+  engine_.step()->on_remembered_levels(levels_.all());
   // The first round of heartbeats listens for other members, which a node with --dev never has.
   if (is_dev_) engine_.advance_clock(options.heartbeat);
   metrics_.add([this](metrics::Exposition& exposition) { tell_metrics(exposition); });
@@ -164,6 +164,7 @@ Engine::Events Node::engine_events() {
   events.on_installed = [this](const replication::Snapshot& snapshot) { on_installed(snapshot); };
   events.on_decided = [this](const replication::DecidedEntry& decided) { on_decided(decided); };
   events.on_answer = [this](const Asker& asker, const replication::Answer& answer) {
+    if (std::holds_alternative<replication::JoinDone>(answer)) levels_.note(engine_.replica().levels());
     dispatcher_.on_answer(asker, answer);
   };
   events.on_role_change = [this](const replication::RoleChange& change) {
@@ -179,7 +180,8 @@ Engine::Events Node::engine_events() {
 
 Peers::Events Node::peer_events() {
   Peers::Events events;
-  events.on_up = [this](NodeId peer) {
+  events.on_up = [this](NodeId peer, const Hello& theirs) {
+    learn_levels(peer, theirs);
     refusals_.erase(peer);
     recovered_elsewhere_.forget(peer);
     id_conflict_.on_up(peer);
@@ -303,8 +305,15 @@ void Node::on_hello(const Hello& hello) {
   names_.hear(hello.from, hello.address, hello.priority);
   people_call_[hello.from] = hello.name;
   member_states_.on_hello(hello.from, hello.outside_address, hello.rack, hello.release);
-  engine_.step()->on_level(hello.from, hello.version_max);
+  learn_levels(hello.from, hello);
   if (const auto wrong = clocks_.hear(hello.from, hello.clock_ms, wall_clock_ms())) log::warn(*wrong);
+}
+
+void Node::learn_levels(NodeId peer, const Hello& hello) {
+  const auto step = engine_.step();
+  step->on_level(peer, hello.version_max);
+  step->on_remembered_levels(hello.levels);
+  levels_.note(engine_.replica().levels());
 }
 
 void Node::on_refused(NodeId peer, const ErrorAnswer& why) {

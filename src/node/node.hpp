@@ -25,6 +25,7 @@
 #include "node/links/inbound.hpp"
 #include "node/links/member_names.hpp"
 #include "node/links/peers.hpp"
+#include "node/links/remembered_levels.hpp"
 #include "node/links/uplink.hpp"
 #include "node/member_service.hpp"
 #include "node/member_states.hpp"
@@ -81,6 +82,7 @@ class Node {
   void tell_metrics(metrics::Exposition& exposition);  // of a scrape
   void on_readable();
   void on_hello(const Hello& hello);
+  void learn_levels(NodeId peer, const Hello& hello);
   void on_refused(NodeId peer, const ErrorAnswer& why);
   void on_answers(const std::vector<Inquiry::Finding>& findings);
   void follow_configuration();
@@ -100,6 +102,7 @@ class Node {
   storage::Identity identity_;
   OwnName own_;
   AddressBook addresses_;
+  RememberedLevels levels_;
   Metrics& metrics_;
   Events events_;
   std::unique_ptr<Printer> printer_;  // none: quiet

@@ -26,6 +26,11 @@ void versions(PacketWriter& out, std::string_view name, const Hello& hello) {
 
 }  // namespace
 
+void fields(auto& io, Is<MemberLevel> auto& member) {
+  io.field("id", member.id);
+  io.field("level", member.level);
+}
+
 void fields(auto& io, Is<Hello> auto& hello) {
   versions(io, "version", hello);
   io.field("cluster", hello.cluster);
@@ -45,6 +50,7 @@ void fields(auto& io, Is<Hello> auto& hello) {
   io.optional("accepts_bypass", hello.accepts_bypass);
   io.optional("bypass", hello.is_bypass);
   io.optional("flags", hello.shared_flags);
+  io.optional("levels", hello.levels);
 }
 
 void fields(auto& io, Is<Join> auto& join) {

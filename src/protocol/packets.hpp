@@ -27,6 +27,13 @@ struct LeaderInfo {
   friend bool operator==(const LeaderInfo&, const LeaderInfo&) = default;
 };
 
+// The member's release supports logs up to this level (RaiseLevel).
+struct MemberLevel {
+  NodeId id = nobody;
+  std::uint32_t level = 1;
+  friend bool operator==(const MemberLevel&, const MemberLevel&) = default;
+};
+
 // ---- links and joining
 struct Hello {  // the first packet each way on a link between members
   std::uint32_t version_min = 1;
@@ -53,6 +60,8 @@ struct Hello {  // the first packet each way on a link between members
   bool is_bypass = false;
   // Each text is NAME=VALUE, for a flag that has to be the same on all members. Older releases send none.
   std::vector<std::string> shared_flags = {};
+  // The response to a hello has the levels that its sender knows of other members. Older releases send none.
+  std::vector<MemberLevel> levels = {};
 };
 struct Join {
   std::string token;  // the joiner's own random name: a repeated join gives one member

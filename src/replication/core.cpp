@@ -128,7 +128,19 @@ void Core::follow_disk() {
   }
 }
 
+namespace {
+
+bool may_carry_log(const Message& message) {
+  if (const auto* promise = std::get_if<Promise>(&message)) return promise->missing.has_value();
+  return std::holds_alternative<Accept>(message) || std::holds_alternative<Suffix>(message) ||
+         std::holds_alternative<SnapshotChunk>(message) || std::holds_alternative<Entries>(message);
+}
+
+}  // namespace
+
 void Core::send(NodeId to, Message message) {
+  // A member may have been downgraded while it was down and the level rose. It must store nothing that it cannot read (KV11).
+  if (may_carry_log(message) && levels.is_known_to_lack(to, log.tail_state().level())) return;
   if (auto* chunk = std::get_if<SnapshotChunk>(&message)) chunk->has_archive = keeps_archive();
   output.messages.push_back({.to = to, .message = std::move(message)});
 }

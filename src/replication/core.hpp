@@ -18,6 +18,7 @@
 #include "replication/histories.hpp"
 #include "replication/journal.hpp"
 #include "replication/log.hpp"
+#include "replication/member_levels.hpp"
 #include "replication/options.hpp"
 #include "replication/output.hpp"
 #include "replication/replacements.hpp"
@@ -57,10 +58,10 @@ struct Core {
   Replacements replacements{options.self, is_voter()};
   // Parts of a large message have arrived from these members in the running round (M5).
   std::set<NodeId> receiving_from;
-  std::set<NodeId> without_room;           // other members, as they said last
-  std::set<NodeId> without_kept_space;     // a subset of them
-  std::set<NodeId> without_majority;       // likewise: they did not hear one
-  std::map<NodeId, std::uint32_t> levels;  // of other members' releases, as they said at the last connection
+  std::set<NodeId> without_room;        // other members, as they said last
+  std::set<NodeId> without_kept_space;  // a subset of them
+  std::set<NodeId> without_majority;    // likewise: they did not hear one
+  MemberLevels levels;
   // The disks of these members will soon be full of messages. This node may be among them.
   std::set<NodeId> with_scarce_space;
   // What the runtime decodes at the moment. Nothing else is fetched meanwhile, which bounds the memory. The ballot is the one

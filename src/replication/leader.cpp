@@ -88,7 +88,6 @@ bool Leader::end_round() {
   hand_over_to(hand_over_.successor_for_priority());
   if (auto change = membership().due_change()) apply(*std::move(change));
   end_what_is_over();
-  enable_login_revocations();
   replicator_.begin_round();
   follow_space();
   return false;
@@ -204,23 +203,18 @@ void Leader::append(RequestId request, const Group& group, Bytes messages, const
 // ---- the store
 
 void Leader::run(RequestId request, const CommandGroup& group, const Bytes& commands) {
-  // The first step may go only as far as retention_level, hence the loop.
-  while (core_.log.tail_state().level() < state::login_revocations_level &&
-         command::has_one_for_logins(commands.span())) {
-    if (!raise_level(request, state::login_revocations_level)) return;
-  }
-  if (const std::uint32_t level = core_.log.tail_state().level(); level < state::logs_level) {
-    const auto needed =
-        command::has_one_for_readers(commands.span()) ? state::logs_level : state::store_level;
-    if (level < needed && !raise_level(request, needed)) return;
-  }
+  const std::uint32_t level = core_.log.tail_state().level();
+  const std::uint32_t needed =
+      level < state::login_revocations_level && command::has_one_for_logins(commands.span())
+          ? state::login_revocations_level
+      : level < state::logs_level && command::has_one_for_readers(commands.span()) ? state::logs_level
+                                                                                   : state::store_level;
+  if (!require_level(request, needed)) return;
   if (!prepare_compaction(request, commands)) return;
   // The level comes only when it is needed, because older releases can no longer join then (LG17).
   constexpr state::ReaderLimits most;
-  if (!core_.store().readers().has_room_for(most.readers_max / 2, most.places_max / 2, most.bytes_max / 2)) {
-    enable_retention();
-    enable_transaction_details();
-  }
+  if (!core_.store().readers().has_room_for(most.readers_max / 2, most.places_max / 2, most.bytes_max / 2))
+    prefer_level(state::fair_eviction_level);
   if (answer_repeated(request, group, commands.text())) return;
   if (core_.log.commands().decided_bytes() + postponed_.bytes() >= core_.options.waiting_commands_bytes_max)
     return core_.refuse(request, ErrorCode::busy);
@@ -245,7 +239,7 @@ bool Leader::take_commands(RequestId request, const CommandGroup& group, const B
   if (!core_.log.tail_state().has_logs() && limit > core_.options.older_store_bytes_max) {
     const auto stays_small = has_room_in_store(group, commands.text(), core_.options.older_store_bytes_max);
     if (!stays_small) return false;
-    if (!*stays_small && !raise_level(request, state::logs_level)) return true;
+    if (!*stays_small && !require_level(request, state::logs_level)) return true;
   }
   const bool is_full = commands_.bytes_with(group.bytes) > core_.options.batch_bytes_max ||
                        commands_.count() >= core_.options.entry_commands_max;
@@ -360,10 +354,7 @@ bool Leader::prepare_compaction(RequestId request, const Bytes& commands) {
   const state::History& history = core_.store().history();
   const bool is_near =
       cause || history.events() > limits.events_max / 2 || history.bytes() > limits.bytes_max / 2;
-  if (is_near && has_kept_space() && members_of_older_releases(state::deletion_map_level).empty()) {
-    enable_retention();
-    append_entry(RaiseLevel{state::deletion_map_level});
-  }
+  if (is_near) prefer_level(state::deletion_map_level);
   return true;
 }
 
@@ -374,7 +365,7 @@ command::Compact Leader::own_compaction(Revision upto, command::Compact::Cause c
 // A new leader's store may still lack acknowledged writes (RT26).
 void Leader::purge_history(RequestId request) {
   if (core_.log.ran() < start_) return core_.refuse(request, ErrorCode::retry);
-  if (!core_.log.tail_state().has_retention() && !raise_level(request, state::retention_level)) return;
+  if (!require_level(request, state::retention_level)) return;
   append_own(own_compaction(core_.store().revision(), command::Compact::Cause::purge));
   give_verdict(request, {AdminDone{}, core_.log.last()}, core_.now);
 }
@@ -496,17 +487,11 @@ void Leader::refuse_doubted(Ticks since_before) {
     core_.refuse(postponed_.first().request, ErrorCode::retry);
 }
 
-// KV11, for the entries with an owner. Only a closed node knows names, and no older release can link to it, unless it serves
-// strangers as well. Then the producer is everybody's for now (P9).
+// An entry with an owner needs store_level (KV11). Until every member supports that, the producer has no owner (P9).
 void Leader::register_producer(RequestId request, std::string owner) {
   if (!has_kept_space()) return core_.refuse(request, ErrorCode::disk_full);
   seal();
-  if (!owner.empty() && core_.log.tail_state().level() < state::store_level) {
-    const bool may_be_older =
-        core_.options.serves_strangers && !members_of_older_releases(state::store_level).empty();
-    if (may_be_older) owner.clear();
-    if (!may_be_older) append_entry(RaiseLevel{state::store_level});
-  }
+  if (!owner.empty() && !raise_level(state::store_level)) owner.clear();
   const Index index = core_.log.last() + 1;
   const ProducerId producer = core_.log.tail_state().id_at(index);
   core_.waiters.add(index, core_.promised, request, RegisterDone{.producer = producer}, core_.now);

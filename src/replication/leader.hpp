@@ -67,7 +67,8 @@ class Leader {
   void change_log(RequestId request, const ChangeLogRequest& change);
   void copy(RequestId request, std::vector<PassEntry> entries);
   void transact(RequestId request, const txn::Request& call);
-  void enable_retention();
+  // Raises the log to this level if every member supports it. Returns true if the log has the level then.
+  bool raise_level(std::uint32_t level);
   void purge_history(RequestId request);
   void append_probe();
   void run(RequestId request, const CommandGroup& group, const Bytes& commands);
@@ -130,8 +131,10 @@ class Leader {
   bool may_use(const state::Producers& producers, ProducerId producer, const ClientName& client) const;
   void end_what_is_over();
   void append_due_ends();
-  bool raise_level(RequestId request, std::uint32_t level);  // false: not now, and the request was told why
-  void enable_login_revocations();
+  // Returns false after refusing the request, if the level cannot be raised.
+  bool require_level(RequestId request, std::uint32_t level);
+  // Raises the level for a feature that also works without it, unless the disks are full.
+  void prefer_level(std::uint32_t level);
   std::string members_of_older_releases(std::uint32_t level) const;
   void answer_repeated(RequestId request, const Group& group, Ticks since);
   bool answer_repeated(RequestId request, const CommandGroup& group,
@@ -151,7 +154,6 @@ class Leader {
   void give_verdict(RequestId request, const Verdict& verdict, Ticks since);
   void refuse_gap(RequestId request);
   void refuse_reused_sequence(RequestId request);
-  void enable_batch_checksums();
 
   TransactionRules transaction_rules() const;
   bool admit_to_transaction(RequestId request, const Group& group, const AppendTerms& terms);
@@ -162,7 +164,6 @@ class Leader {
   void expire_transactions();
   void note_revocations();
   Ruling next_revoked_abort();
-  void enable_transaction_details();
   bool prepare_compaction(RequestId request, const Bytes& commands);
   command::Compact own_compaction(Revision upto, command::Compact::Cause cause) const;
 

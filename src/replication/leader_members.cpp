@@ -13,6 +13,9 @@ void Leader::apply(Change change) {
 }
 
 void Leader::join(RequestId request, const Join& join) {
+  // The new member may fail before its first hello.
+  if (const auto id = core_.log.decided_state().members().with_token(join.token))
+    core_.levels.on_remembered({*id, join.level});
   Decision decision = membership().join(join);
   if (const auto* answer = std::get_if<Answer>(&decision)) return core_.answer(request, *answer);
   apply(std::get<Change>(std::move(decision)));

@@ -29,7 +29,7 @@ void Leader::append_to(RequestId request, Group group, Bytes messages, AppendTer
   group.key = key_in_topic(group.key, topic->id);
   terms.former_key = key_in_topic(terms.former_key, topic->id);
   if (*partition != messages_part) group.offset = core_.log.tail_state().logs().find(*partition)->next;
-  if (group.checksum != 0) enable_batch_checksums();
+  if (group.checksum != 0) prefer_level(state::batch_checksums_level);
   if (group.number.is_transactional) {
     if (!admit_to_transaction(request, group, terms)) return;
   } else if (group.number.producer != 0) {
@@ -49,7 +49,7 @@ void Leader::append_to(RequestId request, Group group, Bytes messages, AppendTer
 
 // Returns null if the request has got its answer, or will get it.
 const state::Topic* Leader::log_for(RequestId request, const Destination& to, bool may_make) {
-  if (!core_.log.tail_state().has_logs() && !raise_level(request, state::logs_level)) return nullptr;
+  if (!require_level(request, state::logs_level)) return nullptr;
   const state::Topics& topics = core_.log.tail_state().logs();
   if (const state::Topic* topic = topics.find(to.name())) return topic;
   // A new topic would be of no use to an append that names a partition beyond the default number.
@@ -66,7 +66,7 @@ const state::Topic* Leader::log_for(RequestId request, const Destination& to, bo
 // The default size waits for its level, so that topics can still be created during an upgrade.
 std::variant<Answer, EntryContent> Leader::decide(const ChangeTopicRequest& change) {
   TopicDefaults defaults = core_.options.new_topics;
-  if (defaults.retain_bytes > 0) enable_retention();
+  if (defaults.retain_bytes > 0) raise_level(state::retention_level);
   if (!core_.log.tail_state().has_retention()) defaults.retain_bytes = 0;
   return decide_change(core_.log.tail_state().logs(), change, core_.options.makes_logs, defaults);
 }
@@ -128,22 +128,18 @@ bool Leader::take_room_for(const EntryContent& change) {
 }
 
 void Leader::change_log(RequestId request, const ChangeTopicRequest& change) {
-  if (!core_.log.tail_state().has_logs() && !raise_level(request, state::logs_level)) return;
-  // raise_level() goes no further than retention_level at once.
-  while (core_.log.tail_state().level() < change.level) {
-    if (!raise_level(request, change.level)) return;
-  }
+  if (!require_level(request, state::logs_level)) return;
+  if (!require_level(request, change.level)) return;
   auto decision = decide(change);
   if (auto* answer = std::get_if<Answer>(&decision))
     return answer_once_confirmed(request, std::move(*answer));
   if (auto* trim = std::get_if<TrimLog>(&std::get<EntryContent>(decision));
       trim && !change.empty_ranges.empty()) {
-    enable_transaction_details();
+    prefer_level(state::transaction_details_level);
     if (core_.log.tail_state().has_transaction_details()) trim->empty_ranges = change.empty_ranges;
   }
   if (!take_room_for(std::get<EntryContent>(decision))) return core_.refuse(request, ErrorCode::disk_full);
-  const std::uint32_t level = level_for(change);
-  if (core_.log.tail_state().level() < level && !raise_level(request, level)) return;
+  if (!require_level(request, level_for(change))) return;
   seal();
   core_.waiters.add(core_.log.last() + 1, core_.promised, request, AdminDone{}, core_.now);
   if (change.action != ChangeTopicRequest::Action::remove)
@@ -160,7 +156,7 @@ void Leader::change_log(RequestId request, const ChangeTopicRequest& change) {
 
 void Leader::copy(RequestId request, std::vector<PassEntry> entries) {
   if (!has_kept_space()) return core_.refuse(request, ErrorCode::disk_full);
-  if (!core_.log.tail_state().has_retention() && !raise_level(request, state::retention_level)) return;
+  if (!require_level(request, state::retention_level)) return;
   seal();
   for (auto& [batch, messages] : entries) {
     if (!core_.log.tail_state().logs().may_copy(batch)) continue;

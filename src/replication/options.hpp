@@ -61,8 +61,6 @@ struct Options {
   bool serves_strangers = false;
   // The node requires authentication, so a release of level 1 cannot connect to it (docs/internals/store.md, KV11).
   bool requires_authentication = false;
-  // The node accepts JWTs, so the log has to be ready for their revocation (docs/internals/logins.md, LI10).
-  bool accepts_logins = false;
   // As the leader, this node makes a log for its first message (docs/internals/logs.md, LG5).
   bool makes_logs = true;
   TopicDefaults new_topics;

@@ -61,12 +61,19 @@ void Replica::on_link_up(NodeId peer) {
   if (impl.leader) impl.leader->on_link_up(peer);
 }
 
-void Replica::on_level(NodeId peer, std::uint32_t level) { impl_->core.levels[peer] = level; }
+void Replica::on_level(NodeId peer, std::uint32_t level) { impl_->core.levels.on_announced(peer, level); }
 
-std::optional<std::uint32_t> Replica::level_of(NodeId peer) const {
-  const auto said = impl_->core.levels.find(peer);
-  return said == impl_->core.levels.end() ? std::nullopt : std::optional(said->second);
+void Replica::on_remembered_levels(const std::vector<MemberLevel>& levels) {
+  Core& core = impl_->core;
+  for (const MemberLevel& member : levels) {
+    if (member.id != core.options.self) core.levels.on_remembered(member);
+  }
+  core.levels.forget_removed(core.log.decided_state().members());
 }
+
+std::vector<MemberLevel> Replica::levels() const { return impl_->core.levels.all(); }
+
+std::optional<std::uint32_t> Replica::level_of(NodeId peer) const { return impl_->core.levels.of(peer); }
 
 void Replica::on_link_down(NodeId peer) {
   Impl& impl = *impl_;
@@ -125,7 +132,7 @@ void Replica::on_decoded(Result<SnapshotAssembly::Whole> snapshot) {
 void Replica::on_archived(Index end) { impl_->archive_wait.on_progress(end); }
 
 void Replica::enable_retention() {
-  if (!impl_->refusal()) impl_->leader->enable_retention();
+  if (!impl_->refusal()) impl_->leader->raise_level(state::retention_level);
 }
 
 void Replica::append_probe() {

@@ -50,9 +50,12 @@ class Replica {
   // More of a message from this member has arrived, but not yet all of it (M5).
   void on_receiving(NodeId from);
   void on_link_up(NodeId peer);
-  void on_level(NodeId peer,
-                std::uint32_t level);  // which logs that member's release understands (RaiseLevel)
-  // Returns what that member has said at its last connection, or nullopt if there was none yet.
+  // The member has announced that its release supports logs up to this level (RaiseLevel).
+  void on_level(NodeId peer, std::uint32_t level);
+  // Takes the levels() of an earlier process or of another member, so that a member that is down holds up no feature.
+  void on_remembered_levels(const std::vector<MemberLevel>& levels);
+  std::vector<MemberLevel> levels() const;
+  // Returns nullopt if that member's level is neither announced nor remembered.
   std::optional<std::uint32_t> level_of(NodeId peer) const;
   void on_link_down(NodeId peer);  // only after an immediate reconnect failed (E15)
   void on_durable(RecordNumber upto);

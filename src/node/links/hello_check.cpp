@@ -27,6 +27,13 @@ Hello hello_to(const OwnName& own, NodeId to) {
   return hello;
 }
 
+ErrorAnswer refusal_of_older_release(NodeId member) {
+  return refusal(ErrorCode::version,
+                 "this cluster uses its store or topics in a form that the release of " + name_of(member) +
+                     " does not have",
+                 "install the release that the other members run");
+}
+
 std::optional<ErrorAnswer> refusal_of(const Hello& hello, const OwnName& own, const state::Tables& decided) {
   if (hello.version_min > version_max || hello.version_max < version_min) {
     return refusal(
@@ -34,12 +41,7 @@ std::optional<ErrorAnswer> refusal_of(const Hello& hello, const OwnName& own, co
         "this node speaks versions 1 to " + std::to_string(version_max) + " of the members' protocol only",
         "run the same release on all members");
   }
-  if (hello.version_max < decided.level()) {
-    return refusal(ErrorCode::version,
-                   "this cluster uses its store or topics in a form that the release of " +
-                       name_of(hello.from) + " does not have",
-                   "install the release that the other members run");
-  }
+  if (hello.version_max < decided.level()) return refusal_of_older_release(hello.from);
   if (std::ranges::find(decided.former(), hello.cluster) != decided.former().end()) {
     auto why = refusal(ErrorCode::wrong_cluster,
                        "cluster " + hello.cluster + " had lost its majority and was recovered as this one, " +

@@ -35,6 +35,9 @@ struct OwnName {
 
 Hello hello_to(const OwnName& own, NodeId to);
 
+// Returns the error for a member whose release lacks the level of the log.
+ErrorAnswer refusal_of_older_release(NodeId member);
+
 // `decided`: what is final, so that only a decided removal turns a former member away (X3), and only a decided recovery
 // a member of the cluster before it (F3). A stranger with the cluster's key is let in: it may be a member of whom this node has not heard yet
 // (M4).

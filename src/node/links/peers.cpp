@@ -118,7 +118,7 @@ void Peers::on_up(NodeId id, const Hello& theirs) {
               peer.link->last_reached() + ", where it was before");
   }
   remembered_.note(id, theirs.address, peer.link->last_reached());
-  events_.on_up(id);
+  events_.on_up(id, theirs);
 }
 
 // The bypass reports nothing, since the link alone says whether the member can be reached.

@@ -27,7 +27,7 @@ class Peers {
   static constexpr std::chrono::seconds linger{5};
 
   struct Events {
-    std::function<void(NodeId peer)> on_up;
+    std::function<void(NodeId peer, const Hello& theirs)> on_up;
     std::function<void(NodeId peer)> on_down;
     std::function<void(NodeId peer, const ErrorAnswer& why)> on_refused;
   };

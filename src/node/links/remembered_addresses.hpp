@@ -1,23 +1,20 @@
 // node/links/remembered_addresses.hpp: the file `addresses` of the data directory. It says at which numeric address each member
 // with a host name was last reached, so that members find each other after a start although the names lead nowhere.
 // The addresses are hints for the links alone (transport/peer_link.hpp), where the hello proves who is there.
-// Errors:  none. A file that is missing, damaged or of another cluster counts as empty, and a failed write is a warning.
-// Threads: the I/O thread. The file is written by a thread of its own, which starts with the first change.
+// Threads: the I/O thread.
 #pragma once
 
 #include <filesystem>
-#include <map>
-#include <memory>
 #include <string>
 
+#include "node/links/member_file.hpp"
 #include "protocol/ids.hpp"
 
 namespace bellwether::node {
 
 class RememberedAddresses {
  public:
-  RememberedAddresses(std::filesystem::path directory, std::string cluster);
-  ~RememberedAddresses();  // waits until the last change is written
+  RememberedAddresses(const std::filesystem::path& directory, std::string cluster);
 
   // Returns IP:PORT, or an empty text if nothing is remembered of that member.
   std::string of(NodeId member) const;
@@ -27,15 +24,7 @@ class RememberedAddresses {
   void forget(NodeId member);
 
  private:
-  class Writer;
-
-  void read();
-  void write();
-
-  std::filesystem::path directory_;
-  std::string cluster_;
-  std::map<NodeId, std::string> addresses_;
-  std::unique_ptr<Writer> writer_;
+  MemberFile file_;
 };
 
 }  // namespace bellwether::node

@@ -12,6 +12,7 @@ struct Service {
   explicit Service(state::ProducerLimits limits = {}, bool serves_strangers = false)
       : table(n3, 3, 0, limits) {
     table.serves_strangers = serves_strangers;
+    table.requires_authentication = !serves_strangers;
     table.restart();
     table.make_leader({n1, n2});
     settle();

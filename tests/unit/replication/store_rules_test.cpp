@@ -78,6 +78,15 @@ TEST_F(StoreRules, KV11TheFirstCommandWaitsForTheLastOldMember) {
   EXPECT_EQ(table.replica->decided_state().level(), 2u);
 }
 
+TEST_F(StoreRules, KV11AnAnnouncedLevelOutweighsRememberedOnesOfWhichTheHighestCounts) {
+  tell_level(n1, 2);
+  table.replica->on_remembered_levels({{n1, 8}, {n2, 7}, {n3, 1}});
+  table.replica->on_remembered_levels({{n2, 5}});
+  EXPECT_EQ(table.replica->levels(), (std::vector<MemberLevel>{{n1, 2}, {n2, 7}}));
+  tell_level(n2, 1);
+  EXPECT_EQ(table.refusal_of(run(command::End{session_id})), ErrorCode::version);
+}
+
 TEST_F(StoreRules, KV11ReadersWaitForTheLastMemberWithoutThemAndKeysDoNot) {
   const command::CommitOffsets setting{"billing", {{messages_part, 7}}};
   tell_level(n1, 3);

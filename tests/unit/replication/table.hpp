@@ -41,7 +41,8 @@ class Table {
     input(*replica);
     take();
   }
-  void restart();                 // from what was synced
+  void restart();  // from what was synced
+  bool requires_authentication = false;
   bool serves_strangers = false;  // since the last restart
   bool holds_decoding = false;
   void decode();  // what was held

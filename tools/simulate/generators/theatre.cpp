@@ -25,7 +25,6 @@ Shape of_life(Shape shape, const Life& life) {
   shape.small_entry.records =
       store.one_of<std::uint64_t>({11, 40, shape.small_entry.records, shape.small_entry.records});
   shape.history.raises_level = store.chance(0.25);
-  shape.accepts_logins = shape.history.raises_level && store.chance(0.25);
   return shape;
 }
 
@@ -95,7 +94,7 @@ void Theatre::use_store(Random choices) {
     // A recovered cluster goes on with a log that no older release can read.
     if (machine.is_running() && machine.replica->tail_state().has_store()) continue;
     cluster.machine(id).level = choices.one_of({state::store_level - 1, state::store_level});
-    // An older leader does not raise the level for the history or for logins. A replica gets those options only at its start.
+    // An older leader does not raise the level for the history. A replica gets that option only at its start.
     if (cluster.shape.history.raises_level && machine.is_running()) {
       cluster.crash(id);
       cluster.start(id);

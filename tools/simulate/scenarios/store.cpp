@@ -193,27 +193,57 @@ void the_store_waits_until_all_members_know_it(const Life& life) {
   revision_of(stage, leader, put(1, "a", "1"));
 }
 
-// After the restart, no running member knows the release of the one that is down (LI10).
+// The revocation of a login needs the highest level (LI10). Two of three members that returned from a power cut once
+// refused every feature that the cluster had not used yet.
 void a_login_is_revoked_while_a_member_is_down(const Life& life) {
-  Shape shape = shape_of(life, 3);
-  shape.accepts_logins = true;
-  Stage stage(shape);
+  Stage stage(shape_of(life, 3));
   const NodeId absent{3};
-  const auto restart_with = [&](std::uint32_t level) {
-    stage.cluster.crash(absent);
-    stage.cluster.machine(absent).level = level;
-    stage.cluster.start(absent);
-    const NodeId leader = stage.steady_leader(20);
-    stage.cluster.run_for(rounds(4));
-    return leader;
-  };
-  const NodeId leader = restart_with(state::login_revocations_level - 1);
-  stage.expect(!stage.replica(leader).tail_state().has_store(),
-               "the level stays while a member runs an older release");
-  restart_with(state::login_revocations_level);
+  stage.expect(!stage.replica(stage.steady_leader(20)).tail_state().has_store(),
+               "the level stays until it is needed");
   for (const NodeId id : stage.cluster.ids()) stage.cluster.crash(id);
   for (const NodeId id : stage.others(absent)) stage.cluster.start(id);
   revision_of(stage, stage.next_leader(20), group_of_one(1, command::Revoke{"sso:demo", {"0a"}}));
+}
+
+void a_leader_learns_of_an_upgrade_that_it_has_missed(const Life& life) {
+  Shape shape = shape_of(life, 3);
+  const NodeId preferred{1};
+  const NodeId upgraded{3};
+  shape.priorities = {{preferred, 5}, {NodeId{2}, 1}, {upgraded, 0}};
+  Stage stage(shape);
+  stage.cluster.machine(upgraded).level = state::store_level - 1;
+  stage.steady_leader(20);
+  for (const NodeId id : {preferred, upgraded}) stage.cluster.crash(id);
+  stage.cluster.machine(upgraded).level = state::newest_level;
+  stage.cluster.start(upgraded);
+  stage.next_leader(20);
+  stage.cluster.crash(upgraded);
+  stage.cluster.start(preferred);
+  stage.wait_until([&] { return stage.cluster.machine(preferred).is_leading(); }, 40,
+                   "the preferred member leads");
+  revision_of(stage, preferred, put(1, "a", "1"));
+}
+
+void a_member_that_was_downgraded_while_down_gets_no_entries(const Life& life) {
+  Stage stage(shape_of(life, 3));
+  const NodeId leader = stage.steady_leader(20);
+  const NodeId downgraded = stage.other_than(leader);
+  stage.cluster.crash(downgraded);
+  revision_of(stage, leader, put(1, "a", "1"));
+  // A real link begins with the hello, and delivers nothing that was sent to the former process.
+  for (const NodeId id : stage.others(downgraded))
+    stage.cluster.machine(id).replica->on_level(downgraded, state::store_level - 1);
+  stage.cluster.run_for(rounds(2));
+  stage.cluster.machine(downgraded).level = state::store_level - 1;
+  stage.cluster.start(downgraded);
+  stage.cluster.run_for(rounds(10));
+  revision_of(stage, leader, put(2, "a", "2"));
+  stage.expect(!stage.replica(downgraded).tail_state().has_store(), "the older release gets no commands");
+  stage.cluster.crash(downgraded);
+  stage.cluster.machine(downgraded).level = state::newest_level;
+  stage.cluster.start(downgraded);
+  stage.wait_until([&] { return stage.replica(downgraded).decided() == stage.replica(leader).decided(); }, 20,
+                   "the member catches up after its upgrade");
 }
 
 // A token's revocation may be the first use of the key-value store (KV11).
@@ -224,6 +254,8 @@ void a_token_is_revoked_while_a_member_is_down(const Life& life) {
   const NodeId absent{3};
   stage.steady_leader(20);
   for (const NodeId id : stage.cluster.ids()) stage.cluster.crash(id);
+  // The members have run a release that remembers no levels.
+  for (const NodeId id : stage.cluster.ids()) stage.cluster.machine(id).remembered_levels.clear();
   for (const NodeId id : stage.others(absent)) stage.cluster.start(id);
   const NodeId leader = stage.next_leader(20);
   revision_of(stage, leader, group_of_one(1, command::Revoke{"billing", {"0a"}}));
@@ -427,6 +459,10 @@ std::vector<Scenario> store_scenarios() {
        the_store_waits_until_all_members_know_it},
       {"first-revocation", "", "the first revocation of a login succeeds while a member is down",
        a_login_is_revoked_while_a_member_is_down},
+      {"missed-upgrade", "", "a leader learns from the others that a member was upgraded before it went down",
+       a_leader_learns_of_an_upgrade_that_it_has_missed},
+      {"downgraded-member", "", "a member that was downgraded while the level rose gets no entries",
+       a_member_that_was_downgraded_while_down_gets_no_entries},
       {"first-token-revocation", "", "the first revocation of a token succeeds while a member is down",
        a_token_is_revoked_while_a_member_is_down},
       {"removed-older-release", "", "a removed member with an older release gets no commands",

@@ -150,7 +150,6 @@ replication::Options Cluster::options_of(const Machine& machine) const {
   options.history = shape.history;
   options.history.raises_level &= machine.level >= state::deletion_map_level;
   options.requires_authentication = shape.requires_authentication;
-  options.accepts_logins = shape.accepts_logins && machine.level >= state::login_revocations_level;
   options.small_entry = shape.small_entry;
   options.waiting_commands_bytes_max = shape.waiting_commands_bytes_max;
   options.store_bytes_max = shape.store_bytes_max;
@@ -188,6 +187,7 @@ void Cluster::start(NodeId id) {
   tell([&] { return "node " + text(id) + " starts: " + text(machine.disk); });
   machine.replica = std::make_unique<Replica>(options_of(machine), stable, now());
   machine.replica->on_room(machine.room);
+  machine.replica->on_remembered_levels(machine.remembered_levels);
   archives_.on_start(machine);
   bandwidth_.disconnect(id);
   note(number(id));

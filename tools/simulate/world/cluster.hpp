@@ -62,7 +62,6 @@ struct Shape {
   std::size_t snapshot_chunk_bytes = 300;
   std::uint64_t evict_rounds = 0;
   bool requires_authentication = false;
-  bool accepts_logins = false;
   Ticks demote_after = rounds(300);
   double delay_min = 1;  // units
   double delay_max = 4;

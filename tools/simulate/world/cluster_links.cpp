@@ -69,9 +69,13 @@ void Cluster::link_up_between(NodeId a, NodeId b) {
 
 void Cluster::report_link(NodeId at, NodeId peer, bool up) {
   if (up && !(machines_.at(peer).is_running() && network.is_linked(at, peer))) return;
-  step(at, [this, up, peer](Replica& replica) {
-    if (up) replica.on_level(peer, machines_.at(peer).level);  // as the hello of the link says
-    up ? replica.on_link_up(peer) : replica.on_link_down(peer);
+  step(at, [this, at, up, peer](Replica& replica) {
+    if (!up) return replica.on_link_down(peer);
+    // The peer's hello has its own level, and those that it knows.
+    replica.on_level(peer, machines_.at(peer).level);
+    replica.on_remembered_levels(machines_.at(peer).remembered_levels);
+    machines_.at(at).remembered_levels = replica.levels();
+    replica.on_link_up(peer);
   });
 }
 

@@ -33,6 +33,8 @@ struct Machine {
   // A sync also takes the time to write its entries at this rate, unless it is 0.
   std::uint64_t disk_bytes_per_tick = 0;
   std::set<NodeId> contacts;
+  // This is the node's file `levels`.
+  std::vector<MemberLevel> remembered_levels;
   Disk disk;
   std::unique_ptr<ByteDisk> bytes;                    // null: it has only the one above
   std::vector<replication::SnapshotPtr> checkpoints;  // on its disk (K4), ascending; not those of `bytes`

@@ -110,15 +110,16 @@ void StoreClients::follow(std::optional<NodeId>& target, const Refused& refused)
 void StoreClients::check_liveness() {
   if (!cluster_.checkers().store().is_in_use()) return;
   is_stopped_ = false;
-  // The first revocation of a login needs every member's level, which a member that stays down cannot tell (KV11).
-  bool is_any_down = false;
-  bool has_level = false;
+  // The first revocation of a login needs every member's level. A member that stays down may never have announced it (KV11).
   for (const auto& [id, machine] : cluster_.machines()) {
-    is_any_down |= !machine.is_running();
-    has_level |=
-        machine.is_running() && machine.replica->decided_state().level() >= state::login_revocations_level;
+    if (!machine.is_serving() || machine.replica->decided_state().level() >= state::login_revocations_level)
+      continue;
+    for (const auto& [other, peer] : cluster_.machines()) {
+      if (!peer.is_running() && machine.replica->decided_state().members().has(other) &&
+          machine.replica->level_of(other) < state::login_revocations_level)
+        revokes_logins_ = false;
+    }
   }
-  if (is_any_down && !has_level) revokes_logins_ = false;
   add_caller(4.0);
   const Caller& fresh = callers_.back();
   if (!cluster_.run_until([&] { return fresh.numbering.last >= 1; }, rounds(30)))
