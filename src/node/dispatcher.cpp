@@ -139,6 +139,9 @@ void Dispatcher::take(const Asker& asker, Hello hello) {
     // worth a look.
     const bool usual = refused->code == ErrorCode::wrong_node || refused->code == ErrorCode::removed;
     (usual ? log::debug : log::warn)(asker.connection->remote() + " was turned away: " + refused->message);
+    if (hello.cluster != own_.cluster)
+      events_.on_hello_of_other_cluster(
+          hello, asker.connection->standing().kind == transport::Standing::Kind::member);
     return refuse_and_close(asker, *std::move(refused));
   }
   asker.connection->become_peer(

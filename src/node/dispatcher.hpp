@@ -23,6 +23,7 @@ class Dispatcher : public transport::PacketHandler {
   struct Events {                                // of members' accepted connections
     std::function<void(const Hello&)> on_hello;  // once it is let in
     std::function<void(NodeId)> on_silent;       // the last connection of that member is gone
+    std::function<void(const Hello&, bool is_authenticated)> on_hello_of_other_cluster;
     std::function<void(const Accept&)> on_accept;
     std::function<void(NodeId, const HeartbeatRequest&)> on_heartbeat;
     std::function<PurgeAnswer(Index)> purge_files;

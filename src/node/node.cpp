@@ -118,13 +118,19 @@ Node::Node(asio::io_context& io, const Options& options, storage::DataDirectory&
                events_.other_limits),
       dispatcher_(io, own_, engine_, service_, inbound_, metrics, dispatcher_events()),
       link_watch_(io, own_.address, addresses_.wanted(), refusals_),
-      recovered_elsewhere_(options.seeds_are_given ? seed_addresses(options) : std::vector<std::string>()),
+      recovered_elsewhere_(options.seeds_are_given ? seed_addresses(options) : std::vector<std::string>(),
+                           options.rejoin),
       rejoins_(options.rejoin),
       is_dev_(options.is_dev),
       search_(io, seed_addresses(options),
               [this](const std::vector<Inquiry::Finding>& findings) { on_answers(findings); }),
-      other_clusters_(io, seed_addresses(options), hello_to(own_, nobody),
-                      [this]() -> const state::Tables& { return engine_.replica().decided_state(); }) {
+      other_clusters_(
+          io, seed_addresses(options), hello_to(own_, nobody),
+          [this]() -> const state::Tables& { return engine_.replica().decided_state(); },
+          [this](const std::vector<Inquiry::Finding>& findings) {
+            if (rejoins_) recovered_elsewhere_.hear(own_.cluster, findings);
+          }),
+      claims_(io, options, directory.path(), own_.cluster, claim_events()) {
   names_.hear(own_.id, own_.address, own_.priority);
   people_call_[own_.id] = own_.name;
   service_.measure_disk(directory.path());
@@ -138,6 +144,12 @@ Node::Node(asio::io_context& io, const Options& options, storage::DataDirectory&
   if (is_dev_) engine_.advance_clock(options.heartbeat);
   metrics_.add([this](metrics::Exposition& exposition) { tell_metrics(exposition); });
   if (options.bucket) service_.start_backup(io, options, identity_.cluster);
+}
+
+void Node::on_start(const std::vector<Inquiry::Finding>& findings) {
+  claims_.on_start(findings);
+  if (rejoins_) recovered_elsewhere_.hear(own_.cluster, findings);
+  follow_successors();
 }
 
 StatusSource Node::status_source(const Options& options, const SecurityWatch& door) const {
@@ -183,7 +195,7 @@ Peers::Events Node::peer_events() {
   events.on_up = [this](NodeId peer, const Hello& theirs) {
     learn_levels(peer, theirs);
     refusals_.erase(peer);
-    recovered_elsewhere_.forget(peer);
+    recovered_elsewhere_.on_member_up({peer, theirs.address});
     id_conflict_.on_up(peer);
     link_watch_.links().on_up(peer, OneWayLinks::Clock::now());
     member_states_.on_reached(peer, peers_.remembered().of(peer));
@@ -201,6 +213,9 @@ Peers::Events Node::peer_events() {
 Dispatcher::Events Node::dispatcher_events() {
   Dispatcher::Events events;
   events.on_hello = [this](const Hello& hello) { on_hello(hello); };
+  events.on_hello_of_other_cluster = [this](const Hello& hello, bool is_authenticated) {
+    claims_.on_hello_of_other_cluster(hello, is_authenticated);
+  };
   events.on_accept = [this](const Accept& accept) {
     catch_up_.hear(accept.decided);
     member_states_.on_accept(accept);
@@ -216,6 +231,16 @@ Dispatcher::Events Node::dispatcher_events() {
   events.on_silent = [this](NodeId peer) {
     peers_.on_silent(peer);
     link_watch_.links().on_closed(peer);
+  };
+  return events;
+}
+
+AddressClaims::Events Node::claim_events() {
+  AddressClaims::Events events;
+  events.tail_state = [this]() -> const state::Tables& { return engine_.replica().tail_state(); };
+  events.give_way = [this](const Successor& claimant, bool joins) {
+    if (!departure_)
+      give_up_cluster(joins ? std::optional(claimant) : std::nullopt, exit_status::other_history);
   };
   return events;
 }
@@ -267,8 +292,7 @@ void Node::on_step() {
   if (engine_.replica().is_removed() && !std::exchange(removed_, true)) on_removed();
   if (engine_.replica().is_of_another_history() && !std::exchange(is_outvoted_, true)) on_other_history();
   if (rejoins_ && !gives_up_its_log_ && engine_.replica().is_left_behind()) on_left_behind();
-  const auto successors = recovered_elsewhere_.on_step(has_leader, RecoveredElsewhere::Clock::now());
-  if (!successors.empty()) on_given_up(successors);
+  follow_successors();
 }
 
 // A removal may be in the log still when a leader is elected, and be decided after that. It stands before the entries of that
@@ -325,6 +349,7 @@ void Node::on_refused(NodeId peer, const ErrorAnswer& why) {
     return on_stolen_id(peer);
   if (!why.recovered_as.empty() && addresses_.wanted().contains(peer))
     recovered_elsewhere_.hear({why.recovered_as, {peer, addresses_.wanted().at(peer)}});
+  follow_successors();
   if (why.code != ErrorCode::removed) return;
   engine_.step()->on_message(peer, Removed{});
 }
@@ -337,8 +362,7 @@ void Node::follow_configuration() {
 
 void Node::on_answers(const std::vector<Inquiry::Finding>& findings) {
   if (departure_) return;
-  for (const auto& successor : successors_among(identity_.cluster, findings))
-    recovered_elsewhere_.hear(successor);
+  recovered_elsewhere_.hear(own_.cluster, findings);
   auto found = addresses_in(findings, identity_.cluster);
   if (addresses_.hear(std::move(found), engine_.replica())) peers_.set_wanted(addresses_.wanted());
 }
@@ -434,13 +458,22 @@ void Node::on_left_behind() {
   events_.on_exit(exit_status::failed);
 }
 
-void Node::on_given_up(const std::vector<Successor>& successors) {
-  if (departure_ || removed_ || std::exchange(is_given_up_, true)) return;
-  if (successors.size() == 1) successor_ = successors.front();
-  const bool joins_anew = rejoins_ && successor_;
-  (joins_anew ? log::info : log::fatal)(given_up(identity_.cluster, successors, joins_anew));
+void Node::follow_successors() {
+  const auto successors =
+      recovered_elsewhere_.on_step(engine_.replica().leader().has_value(), RecoveredElsewhere::Clock::now());
+  if (successors.empty() || departure_ || removed_ || is_given_up_) return;
+  const bool joins = rejoins_ && successors.size() == 1;
+  // The old cluster may have acknowledged writes since this start, which the successor lacks.
+  (!joins ? log::fatal : had_leader_ ? log::warn : log::info)(given_up(identity_.cluster, successors, joins));
+  give_up_cluster(joins ? std::optional(successors.front()) : std::nullopt, exit_status::failed);
+}
+
+void Node::give_up_cluster(std::optional<Successor> to_join, int status) {
+  is_given_up_ = true;
+  successor_ = std::move(to_join);
   service_.tails().end_all("leaving");
-  events_.on_exit(exit_status::failed);
+  engine_.stop();
+  events_.on_exit(status);
 }
 
 // Nothing is handed over: the members do not hear this process.

@@ -17,6 +17,7 @@
 #include "node/engine/compactor.hpp"
 #include "node/engine/engine.hpp"
 #include "node/engine/repairs.hpp"
+#include "node/joining/address_claims.hpp"
 #include "node/joining/member_search.hpp"
 #include "node/joining/other_clusters.hpp"
 #include "node/joining/recovered_elsewhere.hpp"
@@ -56,6 +57,8 @@ class Node {
        storage::Identity identity, storage::LogStore& store, const replication::StableState& stable,
        Metrics& metrics, const SecurityWatch& door, Events events);
 
+  // Takes what the start has found. The node may stop for it, before it has voted or served a client.
+  void on_start(const std::vector<Inquiry::Finding>& findings);
   transport::PacketHandler& packets() { return dispatcher_; }
   service::Service& service() { return service_; }
   void on_durable(RecordNumber upto) { engine_.on_durable(upto); }
@@ -67,7 +70,7 @@ class Node {
   bool gives_up_its_log() const { return gives_up_its_log_; }
   // It was leaving when an earlier process ended, and hears now that the cluster had removed it: it can join again.
   bool had_left() const { return identity_.membership == storage::Membership::left && !departure_; }
-  // The cluster that goes on in the place of this node's one, if there is just one; that is why it stops.
+  // Returns the other cluster that this node has stopped in order to join.
   const std::optional<Successor>& successor() const { return successor_; }
 
  private:
@@ -75,6 +78,7 @@ class Node {
   Engine::Events engine_events();
   Peers::Events peer_events();
   Dispatcher::Events dispatcher_events();
+  AddressClaims::Events claim_events();
 
   void on_installed(const replication::Snapshot& snapshot);
   void on_decided(const replication::DecidedEntry& decided);
@@ -91,7 +95,8 @@ class Node {
   void on_removed();
   void on_other_history();
   void on_left_behind();
-  void on_given_up(const std::vector<Successor>& successors);
+  void follow_successors();
+  void give_up_cluster(std::optional<Successor> to_join, int status);
   void on_stolen_id(NodeId peer);
   void mark(storage::Membership membership);  // in the directory, with the members that there are now
   void write_membership(storage::Membership membership);
@@ -129,6 +134,7 @@ class Node {
   bool is_given_up_ = false;
   MemberSearch search_;
   OtherClusters other_clusters_;
+  AddressClaims claims_;
   IdConflict id_conflict_;
   MemberNames names_;
   ClockWatch clocks_;

@@ -1,5 +1,6 @@
 #include "node/program.hpp"
 
+#include <algorithm>
 #include <asio/co_spawn.hpp>
 #include <asio/post.hpp>
 #include <chrono>
@@ -32,6 +33,8 @@ namespace {
 constexpr std::chrono::milliseconds last_answers_within{50};
 // Members dial a missing member again within this time (transport/peer_link.cpp).
 constexpr std::chrono::milliseconds dialled_within{990};
+constexpr std::chrono::milliseconds successor_answers_within{2'000};
+constexpr std::chrono::milliseconds successor_asked_every{250};
 constexpr std::chrono::seconds progress_every{2};
 constexpr std::chrono::seconds patience_with_progress{60};
 constexpr std::chrono::milliseconds who_is_there_within{
@@ -94,9 +97,8 @@ int Program::run() {
   file_watch_.reset();
   data_.close();
   const bool may_rejoin =
-      options_.rejoin && !ends_by_ &&
-      ((node_ && node_->was_removed_while_away()) || begins_to_join_successor() || begins_to_join_anew());
-  joins_anew_ = may_rejoin || (!ends_by_ && node_ && node_->had_left());
+      options_.rejoin && !ends_by_ && ((node_ && node_->was_removed_while_away()) || begins_to_join_anew());
+  joins_anew_ = may_rejoin || (!ends_by_ && node_ && (node_->had_left() || begins_to_join_successor()));
   node_.reset();
   return status_;
 }
@@ -233,9 +235,9 @@ void Program::begin_alone() {
 
 // ---- what the others say before this node does anything
 void Program::begin() {
-  const auto member = data_.is_member() ? data_.identity() : std::nullopt;
-  auto addresses = addresses_to_ask(options_, member);
-  if (!member) {
+  const auto members = other_members();
+  auto addresses = addresses_to_ask(options_, members);
+  if (!members) {
     plan_ = plan_to_join(options_, data_.token(), data_.identity(), data_.rejoin());
     reception_.joins_as(data_.token(), options_.advertise);
     reception_.may_start_cluster(plan_.search.starts_cluster_otherwise);
@@ -244,47 +246,72 @@ void Program::begin() {
   auto done = [this](const Findings& findings) {
     if (!exiting_) on_findings(findings);
   };
-  std::make_shared<Inquiry>(io_, std::move(addresses), who_is_there_within, std::move(done))->start();
+  const auto within = members && options_.rejoin ? successor_answers_within : who_is_there_within;
+  std::make_shared<Inquiry>(io_, std::move(addresses), within, std::move(done))->start();
 }
 
 void Program::on_findings(Findings findings) {
   start_step.begin();
-  const auto member = data_.is_member() ? data_.identity() : std::nullopt;
-  const auto former = data_.log() ? data_.log()->state.decided_state().former() : std::vector<std::string>();
-  if (const auto obstacle = why_not_to_start(options_, member, former, findings)) return fail(*obstacle);
-  const std::string cluster = member ? member->cluster : plan_.request.cluster;
+  if (const auto obstacle = why_not_to_start(options_, findings)) return fail(*obstacle);
+  if (awaits_successor(findings)) {
+    inquiry_timer_.expires_after(successor_asked_every);
+    return inquiry_timer_.async_wait([this](const std::error_code& error) {
+      if (!error && !exiting_) begin();
+    });
+  }
+  const auto others = other_members();
+  const std::string cluster = others ? data_.identity()->cluster : plan_.request.cluster;
+  Findings of_cluster = findings;
   if (!cluster.empty())
-    std::erase_if(findings, [&](const auto& finding) { return finding.status.cluster != cluster; });
-  if (const auto obstacle = why_not_to_join(findings)) return fail(*obstacle);
-  if (!is_reached_from_here_only(options_)) return go_on(findings);
-  auto members = addresses_of_members(known_members(), findings);
+    std::erase_if(of_cluster, [&](const auto& finding) { return finding.status.cluster != cluster; });
+  if (const auto obstacle = why_not_to_join(of_cluster)) return fail(*obstacle);
+  if (!others) findings = of_cluster;
+  if (!is_reached_from_here_only(options_, listener_->address().to_string())) return go_on(findings);
+  auto members =
+      addresses_of_members(others ? likely_addresses(options_, *others) : plan_.search.seeds, of_cluster);
   auto done = [this, findings](const std::exception_ptr& exception,
                                const std::vector<std::string>& elsewhere) {
     if (exception) transport::report_exception(exception, "looking where the members are");
     if (exiting_) return;
-    if (!elsewhere.empty()) return fail(out_of_reach(options_, elsewhere), exit_status::usage);
+    if (!elsewhere.empty())
+      return fail(out_of_reach(options_, listener_->address().to_string(), elsewhere), exit_status::usage);
     go_on(findings);
   };
   asio::co_spawn(io_, on_other_machines(std::move(members), who_is_there_within), std::move(done));
 }
 
-// --clusterip counts more than what a member has in its log: the others may have moved.
-std::vector<std::string> Program::known_members() {
-  if (!data_.is_member()) return plan_.search.seeds;
+// Returns the addresses that the log has, or nullopt if this node is no member.
+std::optional<std::vector<std::string>> Program::other_members() {
+  if (!data_.is_member()) return std::nullopt;
   std::vector<std::string> addresses;
-  if (options_.seeds_are_given) {
-    for (const auto& seed : options_.seeds) addresses.push_back(transport::to_string(seed));
-  } else {
-    for (const auto& [id, member] : data_.log()->state.decided_state().members().all()) {
-      if (id != data_.identity()->id) addresses.push_back(member.address);
-    }
+  for (const auto& [id, member] : data_.log()->state.decided_state().members().all()) {
+    if (id != data_.identity()->id) addresses.push_back(member.address);
   }
   return addresses;
 }
 
+// The survivor of a recovery may be starting, too, and nodes with --rejoin would revive the old cluster meanwhile (F3).
+bool Program::awaits_successor(const Findings& findings) {
+  const auto others = other_members();
+  if (!options_.rejoin || !others || others->empty()) return false;
+  const std::string& cluster = data_.identity()->cluster;
+  const auto has_leader = [&](const auto& finding) {
+    return finding.status.cluster == cluster && finding.status.leader;
+  };
+  if (std::ranges::any_of(findings, has_leader) || !successors_among(cluster, findings).empty()) return false;
+  const auto now = std::chrono::steady_clock::now();
+  if (!awaits_successor_until_) {
+    log::info(
+        "--rejoin: this node looks for a recovered cluster until --join-timeout, and otherwise resumes as "
+        "the same member");
+    awaits_successor_until_ = now + options_.join_timeout;
+  }
+  return now < *awaits_successor_until_;
+}
+
 void Program::go_on(const Findings& findings) {
   start_step.begin();
-  if (data_.is_member()) return start_node();
+  if (data_.is_member()) return start_node(findings);
   join(findings);
 }
 
@@ -436,7 +463,7 @@ void Program::join_instead(const Hello& hello) {
   begin();
 }
 
-void Program::start_node() {
+void Program::start_node(const Findings& findings) {
   const storage::Identity& identity = *data_.identity();
   storage::LogStore::Opened& opened = *data_.log();
   // The state that was read at the start would keep in memory whatever is changed from now on.
@@ -445,13 +472,8 @@ void Program::start_node() {
   log::info(start_summary(options_));
   log::info("listening on " + options_.bind + ":" + std::to_string(options_.port) +
             (stable.last() == 0 ? ", joined" : ""));
-  if (!options_.keyring && !is_loopback(options_.bind)) {
-    log::warn(
-        "listening on " + options_.bind +
-        ", which other machines may reach: there is no authentication, so whoever can connect can read, "
-        "write and join. To secure this cluster, make a file with bellwetherctl secret and start each node "
-        "with it by --secret; docs/security.md has the steps for a running cluster");
-  }
+  if (const auto text = listening_warning(options_, listener_->address().to_string()); !text.empty())
+    log::warn(text);
   if (!options_.data_directory_is_given) places_.note(data_.directory().path());
   if (const auto text = in_words(copies_of(data_.directory().path())); !text.empty()) log::info(text);
   small_writes_.of(*opened.store);
@@ -473,6 +495,8 @@ void Program::start_node() {
   events.on_revoked = [this] { asio::post(io_, [this] { listener_->close_to_former(*options_.keyring); }); };
   node_ = std::make_unique<Node>(io_, options_, data_.directory(), identity, *opened.store, stable, metrics_,
                                  *door_, std::move(events));
+  node_->on_start(findings);
+  if (exiting_) return;
   service_.hand_over_to(node_->service());
   reception_.hand_over_to(node_->packets());
 }
@@ -522,7 +546,7 @@ void Program::on_signal(int signal) {
   traces_.hurry();
   const bool leave = signal == SIGINT || options_.leave_on_terminate;
   ends_by_ = leave ? Departure::Way::leave : Departure::Way::stop;
-  if (node_) return node_->depart(*ends_by_);
+  if (node_ && !exiting_) return node_->depart(*ends_by_);
   if (joiner_ && !exiting_) return joiner_->end_soon();
   exit(exit_status::done);
 }

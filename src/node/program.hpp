@@ -6,6 +6,7 @@
 #include <asio/io_context.hpp>
 #include <asio/signal_set.hpp>
 #include <asio/steady_timer.hpp>
+#include <chrono>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -63,7 +64,8 @@ class Program {
 
   int run();  // the exit status
   // After run(): run another Program, which joins as a new member. This node had been leaving when it ended the last time; or
-  // it was removed while it was away, or its cluster recovered without it, and --rejoin is given.
+  // it was removed while it was away, or its cluster recovered without it, and --rejoin is given; or it gives way to the
+  // cluster that claims its address.
   bool is_to_join_anew() const { return joins_anew_; }
 
  private:
@@ -79,7 +81,8 @@ class Program {
   void begin_alone();
   void begin();
   void on_findings(Findings findings);
-  std::vector<std::string> known_members();
+  std::optional<std::vector<std::string>> other_members();
+  bool awaits_successor(const Findings& findings);
   void go_on(const Findings& findings);
 
   void join(const Findings& findings);
@@ -89,7 +92,7 @@ class Program {
   void on_nobody(const Joiner::Unreached& outcome);
   void start_cluster();
   void join_instead(const Hello& hello);
-  void start_node();
+  void start_node(const Findings& findings = {});
 
   void on_durable(RecordNumber upto);
   storage::LogStore::Events disk_events();
@@ -113,6 +116,8 @@ class Program {
   std::optional<StopDeadline> stop_deadline_;
   asio::signal_set rotations_{io_};
   asio::steady_timer founding_timer_{io_};
+  asio::steady_timer inquiry_timer_{io_};
+  std::optional<std::chrono::steady_clock::time_point> awaits_successor_until_;
   asio::steady_timer exit_timer_{io_};
   int status_ = exit_status::done;
   bool exiting_ = false;

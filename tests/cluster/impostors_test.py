@@ -43,8 +43,9 @@ class TwoClusters(Refused):
             node.stop()
             flags = node.flags
             node.start("--clusterip", target.nodes[0].address)
-            self.assertEqual(1, node.wait_for_exit(), node.said())
-            self.assert_line(node, str(node.data), target.nodes[0].address, "another cluster")
+            until(lambda: f"there are two clusters: {target.nodes[0].address}" in node.said(), "it warns")
+            cluster.wait_until_whole(3)
+            node.stop()
             node.start(*flags)
         self.are_as_before()
 

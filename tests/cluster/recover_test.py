@@ -245,8 +245,8 @@ class ThreeNodes(Recovering):
         first, second = survivors
         first.start(*FLAGS)
         self.leads_alone(first, [self.old])
-        self.exits_with(second, "both were recovered from " + self.old, flags=("--clusterip", first.address))
-        second.start(*FLAGS)
+        second.start("--clusterip", first.address)
+        until(lambda: "both were recovered from " + self.old in second.said(), "it warns")
         names = [self.leads_alone(node, [self.old]) for node in survivors]
         self.assertNotEqual(*names)
         for node in survivors:
@@ -258,6 +258,40 @@ class ThreeNodes(Recovering):
         self.assertEqual(names[1], lost.status()["cluster"])
         self.assertEqual([*MESSAGES, b"of node2"], packets.tail(first.address))
         self.assertEqual([first.id], [member["id"] for member in first.status()["members"]])
+
+    def recover_the_first(self):
+        for node in self.nodes:
+            node.kill()
+        self.recovered(self.nodes[0], self.old)
+        return self.nodes
+
+    def all_join(self, survivor):
+        for node in self.nodes:
+            until(lambda: node.status()["former"] == [self.old] and self.cluster.is_voter(node), f"{node.name} has joined")
+        self.cluster.wait_until_whole(3)
+        self.assertEqual(MESSAGES, packets.tail(survivor.address))
+
+    def test_nodes_that_rejoin_together_do_not_revive_the_old_cluster(self):
+        """They elected a leader, and both clusters took writes."""
+        survivor, *others = self.recover_the_first()
+        for node in others:
+            node.start("--rejoin", "--clusterip", survivor.address, "--join-timeout", "60")
+        for node in others:
+            until(lambda: "looks for a recovered cluster" in node.said(), f"{node.name} waits")
+            self.assertIsNone(node.leader_id())
+        survivor.start(*FLAGS)
+        self.all_join(survivor)
+        for node in others:
+            self.assertRegex(node.said(), "info .*had lost its majority and was recovered")
+
+    def test_nodes_with_rejoin_follow_a_survivor_that_starts_late_at_a_new_address(self):
+        survivor, *others = self.recover_the_first()
+        survivor.move()
+        for node in others:
+            node.start("--rejoin", "--clusterip", survivor.address, *FLAGS)
+        self.cluster.wait_for_leader(others)
+        survivor.start(*FLAGS)
+        self.all_join(survivor)
 
     def test_a_majority_that_is_there_goes_on_whatever_was_forced_beside_it(self):
         forced, *majority = self.nodes

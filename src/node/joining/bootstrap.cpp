@@ -5,6 +5,7 @@
 
 #include "base/random_name.hpp"
 #include "base/wall_clock.hpp"
+#include "node/joining/founding_note.hpp"
 #include "storage/write_once.hpp"
 
 namespace bellwether::node {
@@ -38,6 +39,10 @@ Result<storage::Identity> found_cluster(storage::DataDirectory& directory, const
                                        return first_records(identity, options);
                                      });
   if (!written) return tl::unexpected(std::move(written.error()));
+  if (!options.is_dev) {
+    auto noted = write_founding_note(directory.path(), {identity.cluster, wall_clock_ms()});
+    if (!noted) return tl::unexpected(std::move(noted.error()));
+  }
   auto kept = directory.write_identity(identity);
   if (!kept) return tl::unexpected(std::move(kept.error()));
   return identity;

@@ -15,14 +15,25 @@ bool is_among(const std::string& cluster, const std::vector<std::string>& cluste
   return std::ranges::find(clusters, cluster) != clusters.end();
 }
 
+std::string common_origin(const std::vector<std::string>& former, const std::vector<std::string>& others) {
+  const auto common = std::ranges::find_first_of(former, others);
+  return common == former.end() ? std::string() : " (both were recovered from " + *common + ")";
+}
+
 asio::awaitable<void> say_hello(std::string address, Packet hello) {
   co_await client::ask_once(std::move(address), std::move(hello), answers_within);
 }
 
 }  // namespace
 
-OtherClusters::OtherClusters(asio::io_context& io, std::vector<std::string> seeds, Hello own, OwnState state)
-    : io_(io), seeds_(std::move(seeds)), own_(std::move(own)), state_(std::move(state)), timer_(io) {
+OtherClusters::OtherClusters(asio::io_context& io, std::vector<std::string> seeds, Hello own, OwnState state,
+                             Inquiry::OnDone on_asked)
+    : io_(io),
+      seeds_(std::move(seeds)),
+      own_(std::move(own)),
+      state_(std::move(state)),
+      on_asked_(std::move(on_asked)),
+      timer_(io) {
   own_.key.clear();
   own_.shared_flags.clear();
   if (!seeds_.empty()) look_after(asks_first_after);
@@ -52,11 +63,13 @@ void OtherClusters::on_findings(const std::vector<Inquiry::Finding>& findings) {
     if (!known_.insert(other.status.cluster).second) continue;
     log::warn("there are two clusters: " + other.own_address() + " (--clusterip) is a member of " +
               other.status.cluster + ", and this node one of " + own_.cluster +
+              common_origin(state_().former(), other.status.former) +
               ". Each stores its own messages, and they never merge. To have one, choose which one stays; "
               "stop the nodes of the other one, and start them with a new --data-dir and the --clusterip of "
               "a member that stays");
     greet(other);
   }
+  on_asked_(findings);
 }
 
 void OtherClusters::greet(const Inquiry::Finding& other) {

@@ -25,8 +25,10 @@ class OtherClusters {
 
   using OwnState = std::function<const state::Tables&()>;
 
-  // `own` is the hello of this node. A stranger gets it without the cluster's key.
-  OtherClusters(asio::io_context& io, std::vector<std::string> seeds, Hello own, OwnState state);
+  // `own` is the hello of this node. A stranger gets it without the cluster's key. `on_asked` gets whatever
+  // is found, also members of related clusters.
+  OtherClusters(asio::io_context& io, std::vector<std::string> seeds, Hello own, OwnState state,
+                Inquiry::OnDone on_asked);
   void stop() { timer_.cancel(); }
   // Returns an address at which the last look has found another cluster, or an empty text.
   const std::string& found_at() const { return found_at_; }
@@ -41,6 +43,7 @@ class OtherClusters {
   std::vector<std::string> seeds_;
   Hello own_;
   OwnState state_;
+  Inquiry::OnDone on_asked_;
   // The other clusters that the log has named.
   std::set<std::string> known_;
   std::string found_at_;

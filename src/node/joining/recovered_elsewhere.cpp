@@ -11,7 +11,6 @@ std::vector<Successor> successors_among(const std::string& cluster,
   std::vector<Successor> successors;
   for (const auto& finding : findings) {
     const auto& former = finding.status.former;
-    if (finding.status.cluster == cluster) return {};
     if (std::ranges::find(former, cluster) != former.end())
       successors.push_back({finding.status.cluster, {finding.status.id, finding.address}});
   }
@@ -40,15 +39,32 @@ std::string given_up(const std::string& cluster, const std::vector<Successor>& s
 void RecoveredElsewhere::hear(const Successor& successor) {
   const auto [known, is_new] = successors_.emplace(successor.cluster, successor.member);
   if (!is_new && is_meant(successor.member)) known->second = successor.member;
+  is_urgent_ = is_urgent_ || is_asked_to_join(successor.member);
 }
 
-void RecoveredElsewhere::forget(NodeId member) {
-  std::erase_if(successors_, [member](const auto& successor) { return successor.second.id == member; });
+void RecoveredElsewhere::hear(const std::string& cluster, const std::vector<Inquiry::Finding>& findings) {
+  const bool finds_its_own =
+      std::ranges::any_of(findings, [&](const auto& finding) { return finding.status.cluster == cluster; });
+  for (const auto& successor : successors_among(cluster, findings)) {
+    if (!finds_its_own || is_asked_to_join(successor.member)) hear(successor);
+  }
+}
+
+void RecoveredElsewhere::on_member_up(const LeaderInfo& member) {
+  met_[member.id] = member.address;
+  std::erase_if(successors_, [&](const auto& successor) { return successor.second.id == member.id; });
+}
+
+// A --rejoin that was left in a configuration file must not make a working majority follow a later, mistaken recovery.
+bool RecoveredElsewhere::is_asked_to_join(const LeaderInfo& member) const {
+  return rejoins_ && std::ranges::none_of(met_, [&](const auto& met) {
+           return met.first == member.id || met.second == member.address;
+         });
 }
 
 std::vector<Successor> RecoveredElsewhere::on_step(bool has_leader, Clock::time_point now) {
   if (has_leader || !leaderless_since_) leaderless_since_ = now;
-  if (now - *leaderless_since_ < patience) return {};
+  if (!is_urgent_ && now - *leaderless_since_ < patience) return {};
   const bool some_are_meant =
       std::ranges::any_of(successors_, [this](const auto& successor) { return is_meant(successor.second); });
   std::vector<Successor> chosen;

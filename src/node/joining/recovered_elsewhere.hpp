@@ -4,7 +4,8 @@
 //
 // A person may have recovered the cluster by mistake, while a majority of it was still there. Then the old cluster goes on,
 // and its members ignore the successor. So a node gives up only if it has heard of a successor and then knows no leader for a
-// while. If a cluster was recovered twice, there are two successors, and a person has to choose one of them by --clusterip.
+// while, or if a person has started it with --rejoin after the recovery.
+// If a cluster was recovered twice, there are two successors, and a person has to choose one of them by --clusterip.
 // Threads: the I/O thread.
 #pragma once
 
@@ -30,8 +31,7 @@ struct Successor {
   friend bool operator==(const Successor&, const Successor&) = default;
 };
 
-// Returns the successors of `cluster` by what members say in their status, or none if a member of `cluster` itself has
-// answered.
+// Returns the successors of `cluster` by what members say in their status.
 std::vector<Successor> successors_among(const std::string& cluster,
                                         const std::vector<Inquiry::Finding>& findings);
 
@@ -46,19 +46,28 @@ class RecoveredElsewhere {
   static constexpr std::chrono::seconds patience{3};
 
   // `meant` has the addresses of --clusterip if the user gave some.
-  explicit RecoveredElsewhere(std::vector<std::string> meant) : meant_(std::move(meant)) {}
+  RecoveredElsewhere(std::vector<std::string> meant, bool rejoins)
+      : meant_(std::move(meant)), rejoins_(rejoins) {}
 
   void hear(const Successor& successor);
+  // Without --rejoin, the findings count only if no member of `cluster` itself is among them.
+  void hear(const std::string& cluster, const std::vector<Inquiry::Finding>& findings);
   // Forgets the successor of which this member told, since a member of this node's own cluster is at its address now.
-  void forget(NodeId member);
+  void on_member_up(const LeaderInfo& member);
   // Returns the successors once this node has waited long enough for a leader of its own cluster, and none before. Returns
   // several if no --clusterip chooses one of them. Has to be called often.
   std::vector<Successor> on_step(bool has_leader, Clock::time_point now);
 
  private:
   bool is_meant(const LeaderInfo& member) const;
+  bool is_asked_to_join(const LeaderInfo& member) const;
 
   std::vector<std::string> meant_;
+  bool rejoins_;
+  // The node gives up without waiting for a leader.
+  bool is_urgent_ = false;
+  // This process has been connected to members of its own cluster with these addresses.
+  std::map<NodeId, std::string> met_;
   // The member that told of each successor, by the successor's name.
   std::map<std::string, LeaderInfo> successors_;
   std::optional<Clock::time_point> leaderless_since_;

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "node/joining/other_clusters.hpp"
 #include "protocol/ids.hpp"
 #include "settings/shell_word.hpp"
 #include "transport/address.hpp"
@@ -20,42 +19,31 @@ std::string other_process_at(const Inquiry::Finding& finding) {
          finding.status.cluster + " answers there. Name an address at which others reach this node";
 }
 
-std::string why_they_part(const std::vector<std::string>& former, const std::vector<std::string>& others) {
-  const auto common = std::ranges::find_first_of(former, others);
-  if (common == former.end()) return {};
-  return " (both were recovered from " + *common + ", and never mix: each has what the other does not)";
+bool is_loopback_address(const std::string& address) {
+  const auto parsed = transport::parse_address(address);
+  return parsed && is_loopback(parsed->host);
 }
 
 }  // namespace
 
 std::vector<std::string> addresses_to_ask(const Options& options,
-                                          const std::optional<storage::Identity>& identity) {
+                                          const std::optional<std::vector<std::string>>& members) {
   std::vector<std::string> addresses;
   if (!is_bound_address(options)) addresses.push_back(options.advertise);
-  if (identity && options.seeds_are_given) {
+  if (members && options.seeds_are_given) {
     for (const auto& seed : options.seeds) addresses.push_back(transport::to_string(seed));
   }
+  // Any of the members may be the survivor of a recovery.
+  if (members && options.rejoin) addresses.insert(addresses.end(), members->begin(), members->end());
   return addresses;
 }
 
 std::optional<std::string> why_not_to_start(const Options& options,
-                                            const std::optional<storage::Identity>& identity,
-                                            const std::vector<std::string>& former,
                                             const std::vector<Inquiry::Finding>& findings) {
   for (const auto& finding : findings) {
     if (finding.address == options.advertise) return other_process_at(finding);
   }
-  if (!identity) return std::nullopt;
-  const bool finds_its_own = std::ranges::any_of(
-      findings, [&](const auto& finding) { return finding.status.cluster == identity->cluster; });
-  const auto strangers = strangers_among(findings, identity->cluster, former);
-  if (finds_its_own || strangers.empty()) return std::nullopt;
-  const auto& stranger = strangers.front();
-  return options.data_directory.string() + " is the directory of " + name_of(identity->id) + " of cluster " +
-         identity->cluster + ", and " + stranger.address + " (--clusterip) is a member of another cluster, " +
-         stranger.status.cluster + why_they_part(former, stranger.status.former) +
-         ". Start this node with another --data-dir to join that one, or with the address of a member of its "
-         "own. If that other cluster was started by mistake, perhaps in the wrong folder, stop it first";
+  return std::nullopt;
 }
 
 std::optional<std::string> why_not_to_join(const std::vector<Inquiry::Finding>& findings) {
@@ -69,9 +57,30 @@ std::optional<std::string> why_not_to_join(const std::vector<Inquiry::Finding>& 
   return std::nullopt;
 }
 
-bool is_reached_from_here_only(const Options& options) {
-  const auto own = transport::parse_address(options.advertise);
-  return own && is_loopback(own->host);
+bool is_reached_from_here_only(const Options& options, const std::string& listens_on) {
+  return is_loopback_address(options.advertise) || (is_bound_address(options) && is_loopback(listens_on));
+}
+
+std::string listening_warning(const Options& options, const std::string& listens_on) {
+  if (is_loopback(options.bind)) return {};
+  if (is_loopback(listens_on)) {
+    return "--bind " + options.bind + " resolves to the loopback address " + listens_on +
+           " on this machine, so no other machine can connect. Use --bind 0.0.0.0 --advertise " +
+           options.bind + ", or correct /etc/hosts";
+  }
+  if (options.keyring) return {};
+  return "listening on " + options.bind +
+         ", which other machines may reach: there is no authentication, so whoever can connect can read, "
+         "write and join. To secure this cluster, make a file with bellwetherctl secret and start each node "
+         "with it by --secret; docs/security.md has the steps for a running cluster";
+}
+
+// The others may have moved to this machine, which --clusterip then tells. That flag never keeps a local cluster from starting.
+std::vector<std::string> likely_addresses(const Options& options, std::vector<std::string> members) {
+  if (!options.seeds_are_given || std::ranges::all_of(members, is_loopback_address)) return members;
+  members.clear();
+  for (const auto& seed : options.seeds) members.push_back(transport::to_string(seed));
+  return members;
 }
 
 std::vector<std::string> addresses_of_members(std::vector<std::string> known,
@@ -84,10 +93,11 @@ std::vector<std::string> addresses_of_members(std::vector<std::string> known,
   return known;
 }
 
-std::string out_of_reach(const Options& options, const std::vector<std::string>& elsewhere) {
+std::string out_of_reach(const Options& options, const std::string& listens_on,
+                         const std::vector<std::string>& elsewhere) {
   const std::string secret = options.keyring ? " --secret " + settings::shell_word(options.secret_file) : "";
-  const std::string why = is_loopback(options.bind)
-                              ? "this node listens on " + options.bind + " only, where they do not reach it"
+  const std::string why = is_loopback(listens_on)
+                              ? "this node listens on " + listens_on + " only, where they do not reach it"
                               : "this node would tell them the address " + options.advertise +
                                     ", at which each machine finds itself";
   const std::string text = "the cluster has members on other machines, such as " + elsewhere.front() +

@@ -17,7 +17,7 @@ class RecoveredElsewhereTest : public testing::Test {
     now_ += time;
     return elsewhere.on_step(has_leader, now_);
   }
-  RecoveredElsewhere elsewhere{{"127.0.0.1:8002"}};
+  RecoveredElsewhere elsewhere{{"127.0.0.1:8002"}, false};
 
  private:
   Clock::time_point now_{std::chrono::hours(1)};
@@ -44,7 +44,7 @@ TEST_F(RecoveredElsewhereTest, ANodeThatHeardNothingWaitsForEver) {
 TEST_F(RecoveredElsewhereTest, WhatIsHeardOfAnAddressIsForgottenWhenAMemberAnswersThere) {
   EXPECT_EQ(after(milliseconds(0), false), Successors());
   elsewhere.hear(crows);
-  elsewhere.forget(NodeId{1});
+  elsewhere.on_member_up(crows.member);
   EXPECT_EQ(after(std::chrono::hours(1), false), Successors());
 }
 
@@ -59,8 +59,23 @@ Inquiry::Finding finding(const std::string& cluster, std::vector<std::string> fo
 TEST_F(RecoveredElsewhereTest, IsToldByTheStatusOfAMemberOfTheClusterThatGoesOn) {
   EXPECT_EQ(successors_among("owls", {finding("crows", {"rooks", "owls"})}), Successors{crows});
   EXPECT_EQ(successors_among("owls", {finding("crows", {"rooks"})}), Successors());
-  EXPECT_EQ(successors_among("owls", {finding("crows", {"owls"}), finding("owls", {})}), Successors())
-      << "a member of its own is there";
+  after(milliseconds(0), false);
+  elsewhere.hear("owls", {finding("crows", {"owls"}), finding("owls", {})});
+  EXPECT_EQ(after(std::chrono::hours(1), false), Successors()) << "a member of its own is there";
+}
+
+// Two nodes with --rejoin elected a leader of the old cluster, and both clusters took writes.
+TEST_F(RecoveredElsewhereTest, ANodeWithRejoinGivesUpAtOnceEvenWithALeader) {
+  elsewhere = RecoveredElsewhere({}, true);
+  elsewhere.hear("owls", {finding("crows", {"owls"}), finding("owls", {})});
+  EXPECT_EQ(after(milliseconds(0), true), Successors{crows});
+}
+
+TEST_F(RecoveredElsewhereTest, RejoinDoesNotApplyToARecoveryAfterTheStart) {
+  elsewhere = RecoveredElsewhere({}, true);
+  elsewhere.on_member_up(crows.member);
+  elsewhere.hear(crows);
+  EXPECT_EQ(after(std::chrono::hours(1), true), Successors());
 }
 
 TEST_F(RecoveredElsewhereTest, OfTwoClustersBothAreToldUnlessAPersonHasNamedOne) {

@@ -16,12 +16,7 @@ Options options_with(const std::string& advertise, bool seeds_are_given = true) 
 
 const std::string bound = "127.0.0.1:8001";
 
-std::optional<storage::Identity> owl() {
-  storage::Identity identity;
-  identity.cluster = "owls";
-  identity.id = NodeId{2};
-  return identity;
-}
+const std::vector<std::string> owls = {"127.0.0.1:8004"};
 
 Inquiry::Finding finding(const std::string& address, const std::string& cluster, NodeId id) {
   StatusAnswer status;
@@ -41,55 +36,45 @@ TEST(StartCheck, AnAddressOtherThanTheBoundOneIsAskedWhoIsThere) {
 }
 
 TEST(StartCheck, AMemberAsksThoseThatItWasToldToJoinAndNoDefaultOnes) {
-  EXPECT_EQ(addresses_to_ask(options_with(bound), owl()), (Addresses{"127.0.0.1:8002", "127.0.0.1:8003"}));
-  EXPECT_EQ(addresses_to_ask(options_with(bound, false), owl()), Addresses{});
+  EXPECT_EQ(addresses_to_ask(options_with(bound), owls), (Addresses{"127.0.0.1:8002", "127.0.0.1:8003"}));
+  EXPECT_EQ(addresses_to_ask(options_with(bound, false), owls), Addresses{});
 }
 
 TEST(StartCheck, AnAddressAtWhichAMemberAnswersIsNotThisNodes) {
-  const auto why = why_not_to_start(options_with("owl.example:1"), std::nullopt, {},
-                                    {finding("owl.example:1", "owls", NodeId{5})});
+  const auto why =
+      why_not_to_start(options_with("owl.example:1"), {finding("owl.example:1", "owls", NodeId{5})});
   ASSERT_TRUE(why);
   EXPECT_NE(why->find("node 5 of cluster owls"), std::string::npos) << *why;
 }
 
-TEST(StartCheck, AMemberToldToJoinAnotherClusterDoesNotStart) {
-  const auto why =
-      why_not_to_start(options_with(bound), owl(), {}, {finding("127.0.0.1:8002", "crows", NodeId{1})});
-  ASSERT_TRUE(why);
-  for (const char* word :
-       {"the/directory", "node 2 of cluster owls", "127.0.0.1:8002", "another cluster, crows"})
-    EXPECT_NE(why->find(word), std::string::npos) << *why;
+TEST(StartCheck, AMemberWithRejoinAlsoAsksTheOtherMembers) {
+  Options options = options_with(bound, false);
+  options.rejoin = true;
+  EXPECT_EQ(addresses_to_ask(options, owls), owls);
 }
 
-TEST(StartCheck, OneOfItsOwnAmongTheseIsEnough) {
-  EXPECT_FALSE(why_not_to_start(
-      options_with(bound), owl(), {},
-      {finding("127.0.0.1:8002", "crows", NodeId{1}), finding("127.0.0.1:8003", "owls", NodeId{1})}));
+// A first node that had lost its disk created a cluster, and both intact members exited.
+TEST(StartCheck, AnotherClusterAtClusteripIsNoReason) {
+  EXPECT_FALSE(why_not_to_start(options_with(bound), {finding("127.0.0.1:8002", "crows", NodeId{1})}));
 }
 
-TEST(StartCheck, NoAnswerIsNoReason) {
-  EXPECT_FALSE(why_not_to_start(options_with("owl.example:1"), owl(), {}, {}));
+TEST(StartCheck, NoAnswerIsNoReason) { EXPECT_FALSE(why_not_to_start(options_with("owl.example:1"), {})); }
+
+TEST(StartCheck, ClusteripMovesNoLocalClusterToOtherMachines) {
+  Options options = options_with(bound);
+  options.seeds = {{"192.0.2.7", 8001}};
+  EXPECT_EQ(likely_addresses(options, {}), Addresses{});
+  EXPECT_EQ(likely_addresses(options, owls), owls);
+  EXPECT_EQ(likely_addresses(options, {"192.0.2.1:8001"}), Addresses{"192.0.2.7:8001"});
 }
 
-// A recovered node that is still told to join through a member of the cluster before.
-TEST(StartCheck, AMemberOfTheClusterBeforeARecoveryIsNoReason) {
-  EXPECT_FALSE(why_not_to_start(options_with(bound), owl(), {"rooks"},
-                                {finding("127.0.0.1:8002", "rooks", NodeId{1})}));
-}
-
-TEST(StartCheck, TwoSurvivorsOfOneClusterAreToldThatTheyNeverMix) {
-  auto other = finding("127.0.0.1:8002", "crows", NodeId{1});
-  other.status.former = {"rooks"};
-  const auto why = why_not_to_start(options_with(bound), owl(), {"rooks"}, {other});
-  ASSERT_TRUE(why);
-  EXPECT_NE(why->find("both were recovered from rooks"), std::string::npos) << *why;
-}
-
-// It is looked for, and waited for, once the node runs.
-TEST(StartCheck, AMemberOfWhatItsClusterWasRecoveredAsIsNoReason) {
-  auto other = finding("127.0.0.1:8002", "crows", NodeId{1});
-  other.status.former = {"owls"};
-  EXPECT_FALSE(why_not_to_start(options_with(bound), owl(), {}, {other}));
+TEST(StartCheck, AHostNameIsJudgedByTheAddressOnWhichTheNodeListens) {
+  Options options = options_with("node1:8001");
+  options.bind = "node1";
+  EXPECT_TRUE(is_reached_from_here_only(options, "127.0.1.1"));
+  EXPECT_NE(listening_warning(options, "127.0.1.1").find("loopback address 127.0.1.1"), std::string::npos);
+  EXPECT_FALSE(is_reached_from_here_only(options, "192.0.2.1"));
+  EXPECT_NE(listening_warning(options, "192.0.2.1").find("no authentication"), std::string::npos);
 }
 
 TEST(StartCheck, ANewNodeIsNotToChooseBetweenTwoClusters) {
@@ -102,19 +87,19 @@ TEST(StartCheck, ANewNodeIsNotToChooseBetweenTwoClusters) {
 
 TEST(StartCheck, ANodeOnLoopbackIsReachedFromElsewhereOnlyAtAnAddressThatWasGiven) {
   Options options = options_with(bound);
-  EXPECT_TRUE(is_reached_from_here_only(options));
+  EXPECT_TRUE(is_reached_from_here_only(options, options.bind));
   options.advertise = "owl.example:8001";
-  EXPECT_FALSE(is_reached_from_here_only(options));
+  EXPECT_FALSE(is_reached_from_here_only(options, options.bind));
   options.bind = "192.0.2.1";
   options.advertise = "192.0.2.1:8001";
-  EXPECT_FALSE(is_reached_from_here_only(options));
+  EXPECT_FALSE(is_reached_from_here_only(options, options.bind));
 }
 
 TEST(StartCheck, ANameThatLeadsEachMachineToItselfIsNoAddressForOthers) {
   Options options = options_with("localhost:8001");
   options.bind = "0.0.0.0";
-  EXPECT_TRUE(is_reached_from_here_only(options));
-  const std::string text = out_of_reach(options, {"192.0.2.7:8001"});
+  EXPECT_TRUE(is_reached_from_here_only(options, options.bind));
+  const std::string text = out_of_reach(options, options.bind, {"192.0.2.7:8001"});
   EXPECT_NE(text.find("192.0.2.7:8001, and this node would tell them the address localhost:8001"),
             std::string::npos)
       << text;

@@ -1,0 +1,56 @@
+// node/joining/address_claims.hpp: finds out whether another cluster has a member at this node's address, and whether this node
+// must give way to it (consensus.md F5). A hello alone proves nothing, since members also dial outdated IP addresses. So the
+// sender's list of members decides.
+// Threads: the I/O thread.
+#pragma once
+
+#include <asio/io_context.hpp>
+#include <filesystem>
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "node/joining/founding_note.hpp"
+#include "node/joining/inquiry.hpp"
+#include "node/options/options.hpp"
+#include "state/tables.hpp"
+
+namespace bellwether::node {
+
+class AddressClaims {
+ public:
+  using Findings = std::vector<Inquiry::Finding>;
+  struct Events {
+    std::function<const state::Tables&()> tail_state;
+    // The node has to stop serving at once. It then joins the claimant, or exits.
+    std::function<void(const Successor& claimant, bool joins)> give_way;
+  };
+
+  AddressClaims(asio::io_context& io, const Options& options, std::filesystem::path directory,
+                std::string cluster, Events events);
+
+  // Gives way again if an earlier process has done so, or for what the start has found at --clusterip.
+  void on_start(const Findings& findings);
+  void on_hello_of_other_cluster(const Hello& hello, bool is_authenticated);
+
+ private:
+  void ask(const std::string& address, Inquiry::OnDone on_done);
+  void examine(const Inquiry::Finding& caller, NodeId expected);
+  void on_claim(const Inquiry::Finding& claimant);
+  void give_way(const Successor& claimant);
+  std::string describe(const Successor& claimant) const;
+
+  asio::io_context& io_;
+  const Options& options_;
+  const std::filesystem::path directory_;
+  const std::string cluster_;
+  const Events events_;
+  std::optional<FoundingNote> note_;
+  // The log has warned of this cluster's claim.
+  std::string warned_of_;
+  bool is_asking_ = false;
+  bool has_given_way_ = false;
+};
+
+}  // namespace bellwether::node
