@@ -136,6 +136,17 @@ class FullDisk(ClusterTest):
             until(lambda: node.status()["next_offset"] == len(messages), f"{node.name} has all messages")
             self.assertEqual(messages, packets.tail(node.address, local=True), node.name)
 
+    def test_of_a_restarted_majority_does_not_keep_the_level_from_rising(self):
+        *majority, absent = nodes = self.start(small={1, 2, 3})
+        for node in nodes:
+            node.disk.fill()
+        self.append_until_full(nodes)
+        absent.kill()
+        self.restart_killed(*majority)
+        self.cluster.wait_until_serving()
+        done = self.cluster.ctl("put", "first", "key")
+        self.assertEqual(0, done.returncode, done.stderr)
+
     def test_of_the_leader_makes_another_one_lead(self):
         first, *_ = self.start(small={1})
         first.disk.fill()
