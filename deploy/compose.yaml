@@ -17,7 +17,8 @@ x-node: &node
   image: bellwether
   # Only node1 builds the image, because several builds of one tag race with each other.
   pull_policy: never
-  restart: on-failure
+  # A node exits with status 0 when the machine shuts down, so on-failure would not start it again.
+  restart: unless-stopped
   stop_grace_period: 30s
 
 services:
@@ -47,7 +48,7 @@ services:
     entrypoint: [bellwether-producer]
     command: [--interval, "1", --reach-timeout, "60", --clusterip, "node1:8001", --clusterip, "node2:8001", --clusterip, "node3:8001"]
     healthcheck: {disable: true}
-    restart: on-failure
+    restart: unless-stopped
     depends_on: [node1, node2, node3]
 
 volumes: {node1: , node2: , node3: }

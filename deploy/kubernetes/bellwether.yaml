@@ -63,6 +63,8 @@ spec:
     spec:
       terminationGracePeriodSeconds: 30
       automountServiceAccountToken: false
+      # The programs read their flags from BELLWETHER_ variables, and the services above would add some, such as BELLWETHER_DNS_PORT.
+      enableServiceLinks: false
       securityContext:
         runAsNonRoot: true
         runAsUser: 10001
@@ -97,7 +99,9 @@ spec:
             - --join-timeout=45
             - --name=$(POD)
             - --name=bellwether
+            - --name=bellwether.$(NAMESPACE)
             - --name=bellwether.$(NAMESPACE).svc
+            - --name=bellwether.$(NAMESPACE).svc.cluster.local
             - --data-dir=/data/node
             - --dns-from=10.0.0.0/8
             - --dns-from=172.16.0.0/12

@@ -4,23 +4,51 @@ import os
 import pathlib
 import re
 import shutil
+import socket
+import ssl
 import subprocess
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 
 from case import ClusterTest
 from closed import Access
 from harness import processes
 from harness.cluster import SIGTERM, Node
-from harness.waiting import until
+from harness.waiting import DEADLINE_S, until
 from preload import preloaded
 
 MANIFEST = (pathlib.Path(__file__).resolve().parents[2] / "deploy" / "kubernetes" / "bellwether.yaml").read_text()
 SERVICE = "bellwether-members.test.svc"
+NO_SERVICE_LINKS = "\n      enableServiceLinks: false"
 
 
 def listed(key: str) -> list[str]:
     """Returns the items of the manifest's list under that key."""
     return re.findall(r"- (.*)", re.findall(rf"^ +{key}:\n((?: +- .*\n)+)", MANIFEST, re.MULTILINE)[0])
+
+
+def service_variables(name: str, address: str, ports: Sequence[tuple[str, str, str]]) -> dict[str, str]:
+    """Returns what a kubelet sets for one service. Each port has a name, a number and a protocol."""
+    variables = {"SERVICE_HOST": address, "SERVICE_PORT": ports[0][1]}
+    for port_name, number, protocol in ports:
+        protocol = protocol.lower() or "tcp"
+        link, url = f"PORT_{number}_{protocol}", f"{protocol}://{address}:{number}"
+        variables.setdefault("PORT", url)
+        variables |= {f"SERVICE_PORT_{port_name}": number, link: url, f"{link}_PROTO": protocol,
+                      f"{link}_PORT": number, f"{link}_ADDR": address}
+    return {f"{name}_{key}".upper().replace("-", "_"): value for key, value in variables.items()}
+
+
+def environment_of(pod: str, namespace: str, manifest: str = MANIFEST) -> dict[str, str]:
+    """Returns all variables of a pod's container. deployments_test.py compares them with those of a real one."""
+    variables = {"PATH": "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "HOME": "/", "HOSTNAME": pod,
+                 **service_variables("kubernetes", "10.96.0.1", [("https", "443", "TCP")])}
+    for name, spec in re.findall(r"kind: Service\nmetadata:\n  name: (\S+)\n(.*?)\n---", manifest, re.DOTALL):
+        if NO_SERVICE_LINKS not in manifest and "clusterIP: None" not in spec:
+            ports = re.findall(r"{name: (\S+), port: (\d+).*?(?:protocol: (\w+))?}", spec)
+            variables |= service_variables(name, "127.96.0.10", ports)
+    for name, field in re.findall(r"- name: (\w+)\n +valueFrom: .*metadata\.(\w+)", manifest):
+        variables[name] = {"name": pod, "namespace": namespace}[field]
+    return variables | dict(re.findall(r"- name: (\w+)\n +value: (.*)", manifest))
 
 
 def host_of(pod: Node) -> str:
@@ -35,7 +63,8 @@ def is_ready(pod: Node) -> bool:
 class Pods(ClusterTest):
     def setUp(self) -> None:
         super().setUp()
-        Access(self.addCleanup).use(self.addCleanup)
+        self.manifest = MANIFEST
+        self.access = Access(self.addCleanup).use(self.addCleanup)
         self.port = processes.free_port()
         self.pods = [self.cluster.new_node(self.port) for _ in range(3)]
         self.names = self.cluster.directory / "names"
@@ -67,8 +96,12 @@ class Pods(ClusterTest):
         wrapper.write_text(f"#!/bin/sh\nLD_PRELOAD='{preloaded(pod, 'host_names.so')['LD_PRELOAD']}' "
                            f"exec '{self.cluster.program('bellwether-node')}' \"$@\"\n")
         wrapper.chmod(0o755)
-        environment = {**os.environ, "POD": name, "HOST_NAMES_FILE": str(self.names),
-                       "PATH": f"{pod.directory}:{os.environ['PATH']}"}
+        environment = environment_of(name, "test", self.manifest)
+        self.assertIn("BELLWETHER_SECRET", environment)
+        environment |= {"BELLWETHER_SECRET": str(self.access.secret), "HOST_NAMES_FILE": str(self.names),
+                        "PATH": f"{pod.directory}:{environment['PATH']}"}
+        environment |= {key: value for key, value in os.environ.items()
+                        if key.endswith(("SAN_OPTIONS", "BELLWETHER_HEARTBEAT"))}
         with open(pod.stderr, "ab") as said:
             pod.process = processes.start([*listed("command"), *words.splitlines()], stderr=said, env=environment)
 
@@ -108,6 +141,24 @@ class Pods(ClusterTest):
             until(pod.status, f"{pod.name} runs, with addresses of the others that are no longer right")
         self.publish(self.pods)
         self.assertEqual(cluster, self.wait_until_one_cluster())
+
+    def test_start_with_the_variables_that_kubernetes_sets_for_services(self) -> None:
+        """Each node took the variable of the service bellwether-dns for --dns-port, and exited with status 2."""
+        self.assertIn(NO_SERVICE_LINKS, MANIFEST)
+        self.manifest = MANIFEST.replace(NO_SERVICE_LINKS, "")
+        variables = environment_of("bellwether-0", "test", self.manifest)
+        self.assertEqual("udp://127.96.0.10:53", variables["BELLWETHER_DNS_PORT"])
+        self.start_cluster()
+
+    def test_have_certificates_for_every_name_of_their_service(self) -> None:
+        pod = self.pods[0]
+        self.publish([])
+        self.start(pod, join_timeout="0.2")
+        until(lambda: is_ready(pod), "pod 0 has started a cluster")
+        context = ssl.create_default_context(cafile=self.access.authority)
+        for name in ("bellwether", "bellwether.test", "bellwether.test.svc", "bellwether.test.svc.cluster.local"):
+            with self.subTest(name), socket.create_connection((host_of(pod), self.port), DEADLINE_S) as connection:
+                context.wrap_socket(connection, server_hostname=name).close()
 
     def test_take_pod_0_back_when_it_has_lost_its_volume(self) -> None:
         cluster = self.start_cluster()
