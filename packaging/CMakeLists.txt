@@ -1,6 +1,7 @@
 # What is installed beside the programs, and the Debian packages. tools/package builds all of it.
 set(described ${CMAKE_BINARY_DIR}/packaging)
-set(CPACK_PACKAGE_CONTACT "Bellwether's authors <bellwether@localhost>")
+# The project has no mailbox, and the domain .invalid is reserved for such cases. identity.cmake takes the packager's address.
+set(CPACK_PACKAGE_CONTACT "Bellwether's authors <packages@bellwether.invalid>")
 if(BELLWETHER_SANITIZE)
   return()  # nobody installs those
 endif()
@@ -39,6 +40,8 @@ set(CPACK_PACKAGE_NAME bellwether)
 set(CPACK_PACKAGING_INSTALL_PREFIX /usr)
 set(CPACK_INSTALL_PREFIX /usr)
 set(CPACK_SET_DESTDIR ON)
+set(CPACK_CUSTOM_INSTALL_VARIABLES for_debian=ON)
+set(CPACK_PROJECT_CONFIG_FILE ${CMAKE_CURRENT_SOURCE_DIR}/identity.cmake)
 set(CPACK_STRIP_FILES ON)
 set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
 set(CPACK_DEBIAN_PACKAGE_CONTROL_STRICT_PERMISSION ON)
@@ -59,7 +62,7 @@ its death without losing or doubling a message that was acknowledged. There is
 no Consul, etcd or ZooKeeper beside it. A node is a service bellwether@NAME,
 which is not started before somebody wants it.")
 set(CPACK_DEBIAN_PROGRAMS_PACKAGE_CONTROL_EXTRA
-  ${CMAKE_CURRENT_SOURCE_DIR}/postinst ${CMAKE_CURRENT_SOURCE_DIR}/prerm ${CMAKE_CURRENT_SOURCE_DIR}/postrm ${CMAKE_CURRENT_SOURCE_DIR}/conffiles)
+  ${CMAKE_CURRENT_SOURCE_DIR}/postinst ${CMAKE_CURRENT_SOURCE_DIR}/prerm ${CMAKE_CURRENT_SOURCE_DIR}/postrm)
 
 set(CPACK_DEBIAN_LIBRARY_PACKAGE_NAME ${library_package})
 set(CPACK_DEBIAN_LIBRARY_PACKAGE_SECTION libs)

@@ -5,11 +5,17 @@ else()
   set(SYSCONFDIR ${CMAKE_INSTALL_PREFIX}/etc)
 endif()
 set(BINDIR ${CMAKE_INSTALL_PREFIX}/bin)
+set(LIBEXECDIR ${CMAKE_INSTALL_PREFIX}/libexec)
 
 configure_file(${source}/bellwether@.service.in ${built}/bellwether@.service @ONLY)
 file(INSTALL ${built}/bellwether@.service DESTINATION ${CMAKE_INSTALL_PREFIX}/lib/systemd/system)
+configure_file(${source}/check-disk.conf.in ${built}/check-disk.conf @ONLY)
+file(INSTALL ${built}/check-disk.conf DESTINATION ${CMAKE_INSTALL_PREFIX}/lib/systemd/system/bellwether@.service.d)
+file(INSTALL ${source}/check-disk DESTINATION ${LIBEXECDIR}/bellwether TYPE PROGRAM)
 file(INSTALL ${source}/bellwether.sysusers DESTINATION ${CMAKE_INSTALL_PREFIX}/lib/sysusers.d RENAME bellwether.conf)
-if(NOT EXISTS "$ENV{DESTDIR}${SYSCONFDIR}/bellwether/node.conf")  # somebody's own
+file(INSTALL ${source}/node.conf DESTINATION ${CMAKE_INSTALL_PREFIX}/share/bellwether)
+# The Debian package leaves this copy to postinst.
+if(NOT for_debian AND NOT EXISTS "$ENV{DESTDIR}${SYSCONFDIR}/bellwether/node.conf")
   file(INSTALL ${source}/node.conf DESTINATION ${SYSCONFDIR}/bellwether)
 endif()
 

@@ -142,7 +142,9 @@ class FirstStart(ClusterTest):
         with tempfile.TemporaryDirectory() as folder:  # no service manager of this machine hears of it
             for name in ("systemctl", "deb-systemd-invoke", "systemd-sysusers"):
                 (pathlib.Path(folder) / name).symlink_to("/bin/true")
-            environment = {**os.environ, "PATH": f"{folder}:{os.environ['PATH']}"}
+            (pathlib.Path(folder) / "usr/share").mkdir(parents=True)
+            (pathlib.Path(folder) / "usr/share/bellwether").symlink_to(ROOT / "packaging")
+            environment = {**os.environ, "PATH": f"{folder}:{os.environ['PATH']}", "DPKG_ROOT": folder}
             said = run("sh", ROOT / "packaging" / "postinst", "configure", "", env=environment).stdout
             upgraded = run("sh", ROOT / "packaging" / "postinst", "configure", "0.1.0", env=environment).stdout
         for words in ("/etc/bellwether/node.conf", "makeMasterOnError = true", "clusterip = ",
