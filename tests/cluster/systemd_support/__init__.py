@@ -1,0 +1,1 @@
+"""Machines with real systemd, and Debian packages to install on them."""
