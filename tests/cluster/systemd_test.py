@@ -203,6 +203,14 @@ class SystemdInstallation(SystemdTest):
         new.wait_for_data()
         new.run("test -e /disks/data/node/identity.json; bellwetherctl put limit 5")
 
+    def test_a_backup_is_restored_with_a_strict_umask_and_no_disk(self) -> None:
+        server = self.boot(self.package)
+        server.create_cluster()
+        server.run(f"bellwetherctl backup /backup/bellwether; systemctl stop bellwether@node; rm -r {DATA}")
+        server.run("umask 077\n" + block("backup.md", "systemctl enable"))
+        server.wait_for_data()
+        self.assertEqual("bellwether 700", server.run(f"stat -c '%U %a' {DATA}/node"))
+
     def test_a_data_dir_line_is_refused(self) -> None:
         """The unit used to override the line silently, and started an empty cluster."""
         server = self.boot(self.package)
