@@ -1,4 +1,5 @@
 """bellwether-producer --file: each line of a log is stored once and in order, over rotations and kills."""
+import errno
 import os
 import pathlib
 import random
@@ -6,8 +7,10 @@ import shutil
 import signal
 import threading
 import time
+from unittest import mock
 
 from case import ClusterTest, SharedClusterTest, thorough
+from disk import FaultyDisk
 from harness import packets, processes
 from harness.waiting import until
 
@@ -173,6 +176,27 @@ class ShippedFile(ClusterTest):
         self.every_member_has_each_line_once()
         rotations = self.log.lines.count(b"last line of this file")
         print(f"{len(self.log.lines)} lines, {rotations} rotations, {KILLS} kills each of the producer and the master")
+
+
+class UnsyncableFile(ClusterTest):
+    def test_is_shipped_and_only_a_real_failure_is_reported(self):
+        node = self.cluster.add_node()
+        self.directory = self.cluster.directory
+        # This node never runs. Its directory is the faulty disk of the logger.
+        machine = self.cluster.new_node()
+        machine.data.mkdir()
+        disk = FaultyDisk(machine)
+        log = RotatedLog(machine.data / "app.log")
+        self.addCleanup(log.file.close)
+        producer = Shipping(self, log.path)
+        with mock.patch.dict(os.environ, machine.environment):
+            producer.start()
+        self.addCleanup(producer.kill)
+        for error, reports in ((errno.EINVAL, 0), (errno.EROFS, 0), (errno.EIO, 1), (errno.EIO, 1)):
+            disk.set("sync", error=error)
+            log.write(1)
+            until(lambda: packets.tail(node.address) == log.lines, "every line is stored")
+            self.assertEqual(reports, producer.said().count("cannot be synced"))
 
 
 class ProducerOfFiles(SharedClusterTest):

@@ -37,6 +37,10 @@ class OpenFile {
   virtual Result<FileInfo> info() const = 0;
   // Returns how many bytes it has read; fewer than asked for only at the end of the file.
   virtual Result<std::size_t> read(std::uint64_t offset, std::span<std::byte> into) const = 0;
+  // Starts to write the file's cached data to the disk, and does not wait.
+  virtual void start_sync() const = 0;
+  // Makes the file durable, whoever has written it. Succeeds if the file system does not support syncs.
+  virtual Result<void> sync() const = 0;
 };
 
 class FileSystem {
@@ -50,6 +54,8 @@ class FileSystem {
   // Errors: it is not there (no_such_file_or_directory), or may not be looked at.
   virtual Result<FileInfo> info(const std::string& path) = 0;
   virtual Result<std::unique_ptr<OpenFile>> open(const std::string& path) = 0;
+  // Makes the names in the folder durable. Succeeds if the folder is gone, may not be read, or does not support syncs.
+  virtual Result<void> sync_folder(const std::string& folder) = 0;
 };
 
 }  // namespace bellwether::producer::files

@@ -60,6 +60,15 @@ class PosixFile : public OpenFile {
     return done;
   }
 
+  void start_sync() const override { ::sync_file_range(descriptor_, 0, 0, SYNC_FILE_RANGE_WRITE); }
+
+  Result<void> sync() const override {
+    if (::fsync(descriptor_) == 0) return {};
+    // Some file systems report EBADF for a descriptor that is only open for reading.
+    if (errno == EINVAL || errno == EROFS || errno == ENOTSUP || errno == ENOSYS || errno == EBADF) return {};
+    return last_error();
+  }
+
  private:
   int descriptor_;
 };
@@ -100,6 +109,13 @@ Result<std::unique_ptr<OpenFile>> PosixFileSystem::open(const std::string& path)
   if (!info) return tl::unexpected(info.error());
   if (!info->not_a_file.empty()) return failure(std::errc::invalid_argument, "it is " + info->not_a_file);
   return file;
+}
+
+Result<void> PosixFileSystem::sync_folder(const std::string& folder) {
+  const int descriptor = ::open(folder.c_str(), O_RDONLY | O_CLOEXEC | O_DIRECTORY);
+  if (descriptor >= 0) return PosixFile(descriptor).sync();
+  if (errno == ENOENT || errno == EACCES) return {};
+  return last_error();
 }
 
 }  // namespace bellwether::producer::files

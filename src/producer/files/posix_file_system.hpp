@@ -13,6 +13,7 @@ class PosixFileSystem : public FileSystem {
   std::vector<std::string> names_in(const std::string& folder) override;
   Result<FileInfo> info(const std::string& path) override;
   Result<std::unique_ptr<OpenFile>> open(const std::string& path) override;
+  Result<void> sync_folder(const std::string& folder) override;
 };
 
 }  // namespace bellwether::producer::files

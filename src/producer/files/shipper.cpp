@@ -23,6 +23,7 @@ Shipper::Shipper(FileSystem& files, StateStore& store, Outlet& outlet, ShipperOp
       options_(std::move(options)),
       say_(std::move(say)),
       catalogue_(files, options_.files, state, say_),
+      syncer_(files, catalogue_, say_),
       reader_(options_.limits),
       destination_(state.destination),
       cluster_(state.cluster),
@@ -346,6 +347,7 @@ State Shipper::state() const {
 }
 
 bool Shipper::save() {
+  syncer_.sync();
   const Result<void> saved = store_.save(to_text(state()));
   const std::string problem = saved ? std::string() : saved.error().what;
   if (problem != save_problem_ && !saved) say_("nothing is sent until the state can be written: " + problem);

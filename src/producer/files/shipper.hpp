@@ -1,6 +1,6 @@
 // producer/files/shipper.hpp: ships the lines of files exactly once, whatever is killed meanwhile.
 //
-//     read a batch  ->  write the state with it  ->  send it  ->  its answer comes  ->  the next state is without it
+//     read a batch -> sync its file -> write the state with it -> send it -> get the response -> drop it from the state
 //
 // After a kill the state has every batch that may have been sent. The cluster says which number it expects next: the batches
 // in front of that number are stored, and those from it on are read again and sent under the same numbers. So it does not
@@ -20,6 +20,7 @@
 
 #include "client/appender.hpp"
 #include "producer/files/catalogue.hpp"
+#include "producer/files/file_syncer.hpp"
 #include "producer/files/group_reader.hpp"
 #include "producer/files/state.hpp"
 
@@ -116,6 +117,7 @@ class Shipper {
   ShipperOptions options_;
   Catalogue::Say say_;
   Catalogue catalogue_;
+  FileSyncer syncer_;
   GroupReader reader_;
 
   std::string destination_;

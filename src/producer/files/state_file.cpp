@@ -11,6 +11,7 @@
 #include <string_view>
 
 #include "producer/files/catalogue.hpp"
+#include "producer/files/posix_file_system.hpp"
 #include "settings/state_folder.hpp"
 
 namespace bellwether::producer::files {
@@ -34,6 +35,16 @@ std::string file_name_of(const std::string& pattern) {
       name, [](char each) { return std::string_view("*?[]\n\\").find(each) != std::string_view::npos; }, '_');
   if (name.size() > name_bytes_max) name.erase(0, name.size() - name_bytes_max);
   return name + ".state";
+}
+
+// A power cut must not take a new folder away with the state in it. The caller notices a failure when it opens the folder.
+void create_durable_folders(const std::filesystem::path& path) {
+  std::filesystem::path parent = ".";
+  for (const std::filesystem::path& name : path) {
+    std::error_code error;
+    if (std::filesystem::create_directory(parent / name, error)) (void)PosixFileSystem().sync_folder(parent);
+    parent /= name;
+  }
 }
 
 // Returns the process that holds the lock.
@@ -104,8 +115,7 @@ std::string state_of_same_files(const std::string& path, const std::vector<std::
 Result<std::unique_ptr<StateFile>> StateFile::open(const std::string& path) {
   std::string folder_path = std::filesystem::path(path).parent_path().string();
   if (folder_path.empty()) folder_path = ".";
-  std::error_code error;
-  std::filesystem::create_directories(folder_path, error);
+  create_durable_folders(folder_path);
   const int folder = ::open(folder_path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
   if (folder < 0) return failed("open the folder of the state", folder_path);
   const std::string lock_path = path + ".lock";

@@ -5,8 +5,10 @@
 #include <algorithm>
 #include <cstring>
 #include <functional>
+#include <iterator>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -51,6 +53,20 @@ class MemoryFiles : public FileSystem {
   bool exists(const std::string& path) const { return names_.contains(path); }
   std::uint64_t inode(const std::string& path) { return at(path)->inode; }
 
+  // ---- power cuts
+  // Makes everything durable. From now on, a removed file keeps its inode until its folder is synced.
+  void sync_all() {
+    durable_names_ = names_;
+    for (const auto& [path, file] : names_) file->durable_text = file->text;
+  }
+  // Undoes every change that was not synced. sync_all() must have been called before.
+  void cut_power() {
+    names_ = durable_names_.value();
+    for (const auto& [path, file] : names_) file->text = file->durable_text;
+  }
+  int syncs = 0;
+  bool syncs_fail = false;
+
   std::size_t descriptors_left = SIZE_MAX;
   std::uint64_t device = 1;                 // may change when the machine starts anew
   std::function<void()> on_access = [] {};  // before each call; may throw, as if the process was killed there
@@ -72,8 +88,7 @@ class MemoryFiles : public FileSystem {
     on_access();
     std::vector<std::string> found;
     for (const auto& [path, file] : names_) {
-      const auto slash = path.rfind('/');
-      if (path.substr(0, std::max<std::size_t>(slash, 1)) == folder) found.push_back(path.substr(slash + 1));
+      if (folder_of(path) == folder) found.push_back(path.substr(path.rfind('/') + 1));
     }
     return found;
   }
@@ -91,10 +106,18 @@ class MemoryFiles : public FileSystem {
     if (descriptors_left == 0) return failure(std::errc::too_many_files_open, "too many open files");
     return std::make_unique<Open>(found->second, *this);
   }
+  Result<void> sync_folder(const std::string& folder) override {
+    if (auto begun = begin_sync(); !begun || !durable_names_) return begun;
+    const auto is_inside = [&](const auto& name) { return folder_of(name.first) == folder; };
+    std::erase_if(*durable_names_, is_inside);
+    std::ranges::copy_if(names_, std::inserter(*durable_names_, durable_names_->end()), is_inside);
+    return {};
+  }
 
  private:
   struct File {
     std::string text;
+    std::string durable_text;
     std::uint64_t inode = 0;
     std::int64_t modified_ns = 0;
     std::string kind;
@@ -117,12 +140,25 @@ class MemoryFiles : public FileSystem {
       if (bytes > 0) std::memcpy(into.data(), file_->text.data() + offset, bytes);
       return bytes;
     }
+    void start_sync() const override {}
+    Result<void> sync() const override {
+      return files_.begin_sync().map([this] { file_->durable_text = file_->text; });
+    }
 
    private:
     std::shared_ptr<File> file_;
     MemoryFiles& files_;
   };
 
+  static std::string folder_of(const std::string& path) {
+    return path.substr(0, std::max<std::size_t>(path.rfind('/'), 1));
+  }
+  Result<void> begin_sync() {
+    on_access();
+    syncs += 1;
+    if (syncs_fail) return failure(std::errc::io_error, "input/output error");
+    return {};
+  }
   std::shared_ptr<File> made() {
     auto file = std::make_shared<File>();
     while (inodes_.contains(file->inode)) file->inode += 1;
@@ -139,6 +175,7 @@ class MemoryFiles : public FileSystem {
 
   std::set<std::uint64_t> inodes_;
   std::map<std::string, std::shared_ptr<File>> names_;
+  std::optional<decltype(names_)> durable_names_;
   std::map<std::string, std::string> targets_;
   std::int64_t clock_ = 0;
 };
