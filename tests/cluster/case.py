@@ -49,6 +49,13 @@ def with_apache_kafka(test):
                                "a JDK and Maven are not installed; tools/setup --all brings them")(test)
 
 
+def in_virtual_machines(test):
+    """Marks a class that boots emulated machines. It runs alone, has 90 minutes, and is in no share of `--ci`."""
+    test.thorough = "emulated machines are slow"
+    test.vm = test.alone = True
+    return unittest.skipIf(SANITIZED, "nobody ships a build with a sanitizer")(test)
+
+
 def compiles_go(test):
     """Makes ctest run such tests in turn. Side by side, each would spend a minute to compile the same packages."""
     test.go = True

@@ -6,7 +6,10 @@ import subprocess
 from apache_kafka import CACHE
 
 PACKAGES = {"garage": "garage=2.2.0", "minio": "minio-server=2025.01.20.14.49.07", "consul": "consul=1.7.3",
-            "kube-apiserver": "kubernetes-server=1.34.3", "librdkafka.so.1": "librdkafka=2.14.1"}
+            "librdkafka.so.1": "librdkafka=2.14.1", "docker-compose": "docker-compose=2.40.1",
+            "coredns": "coredns=1.8.4", "kubectl": "kubernetes-client=1.34.3",
+            **dict.fromkeys(("kube-apiserver", "kube-controller-manager", "kube-scheduler", "kubelet", "kube-proxy"),
+                            "kubernetes-server=1.34.3")}
 
 
 def can_provide(*names: str) -> bool:

@@ -1,4 +1,4 @@
-"""The API server of Kubernetes on loopback, with a temporary node as its etcd. No kubelet or controller runs."""
+"""The API server of Kubernetes, with a temporary node as its etcd. vm/kubernetes.py adds the other components."""
 import contextlib
 import json
 import pathlib
@@ -16,19 +16,20 @@ from harness.waiting import DEADLINE_S, until
 from issuer import openssl
 
 ISSUER = "https://kubernetes.default.svc.cluster.local"
+SERVICE_NETWORK = "10.96.0.0/24"
 
 
 class ApiServer:
-    def __init__(self, folder: pathlib.Path, add_cleanup: Callable[..., None]) -> None:
+    def __init__(self, folder: pathlib.Path, add_cleanup: Callable[..., None], host: str = "127.0.0.1") -> None:
         folder.mkdir()
         port = processes.free_port()
-        self.url = f"https://127.0.0.1:{port}"
+        self.url = f"https://{host}:{port}"
         self.authority = folder / "tls.crt"
         self.admin_token = secrets.token_hex()
         (folder / "tokens.csv").write_text(f"{self.admin_token},admin,admin,system:masters\n")
         openssl("genpkey", "-algorithm", "RSA", "-out", folder / "accounts.key")
         openssl("req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-subj", "/CN=kube",
-                "-addext", "subjectAltName=IP:127.0.0.1", "-out", self.authority, "-keyout", folder / "tls.key")
+                "-addext", f"subjectAltName=IP:{host}", "-out", self.authority, "-keyout", folder / "tls.key")
         self.https = urllib.request.build_opener(
             urllib.request.ProxyHandler({}),
             urllib.request.HTTPSHandler(context=ssl.create_default_context(cafile=self.authority)))
@@ -42,9 +43,10 @@ class ApiServer:
             # The API server may advertise a loopback address only if it keeps no endpoints for itself.
             self.process = processes.start(
                 [conda_forge.program("kube-apiserver"), f"--etcd-servers=http://{etcd}", f"--secure-port={port}",
-                 "--bind-address=127.0.0.1", "--advertise-address=127.0.0.1", "--endpoint-reconciler-type=none",
+                 f"--bind-address={host}", f"--advertise-address={host}", "--endpoint-reconciler-type=none",
                  "--tls-cert-file=tls.crt", "--tls-private-key-file=tls.key", "--token-auth-file=tokens.csv",
-                 "--authorization-mode=RBAC", "--service-cluster-ip-range=10.96.0.0/24",
+                 "--authorization-mode=RBAC", f"--service-cluster-ip-range={SERVICE_NETWORK}",
+                 "--kubelet-preferred-address-types=InternalIP",
                  f"--service-account-issuer={ISSUER}", "--service-account-key-file=accounts.key",
                  "--service-account-signing-key-file=accounts.key"], cwd=folder, env={}, stdout=output, stderr=output)
             add_cleanup(self.stop)

@@ -73,10 +73,11 @@ def name_in_ctest(test):
 
 def traits(test):
     """Returns the test's labels in ctest."""
-    labels = [name for name in ("alone", "thorough", "upgrade", "go")
+    labels = [name for name in ("alone", "thorough", "upgrade", "go", "vm")
               if getattr(test, name, False) or getattr(method_of(test), name, False)]
     if "thorough" in labels:
-        labels.append(f"share-{share_of(name_in_ctest(test), SHARES)}")
+        if "vm" not in labels:
+            labels.append(f"share-{share_of(name_in_ctest(test), SHARES)}")
     elif "upgrade" not in labels:
         labels.append("ordinary")
         # Go compiles for minutes with an empty cache, whatever the last measurement says.

@@ -69,6 +69,7 @@ SUBJECTS = {
     "packaging": "packaging systemd",
     "tests/cluster/applications": "beliefs",
     "tests/cluster/etcd_clients": "etcd_clients",
+    "tests/cluster/vm": "deployments",
     "tests/library": "library beliefs logins_programs",
     "tests/releases": "release",
     "tools/bench": "bench",

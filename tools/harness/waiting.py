@@ -11,7 +11,7 @@ class TimedOut(AssertionError):
     """The condition did not come true; says which one, and what was seen last."""
 
 
-def until(condition, what, seconds=DEADLINE_S):
+def until(condition, what, seconds=DEADLINE_S, poll_s=POLL_S):
     """Returns the first true value of condition(). A connection that fails counts as `not yet`."""
     end = time.monotonic() + seconds
     while True:
@@ -23,4 +23,4 @@ def until(condition, what, seconds=DEADLINE_S):
             seen = error
         if time.monotonic() > end:
             raise TimedOut(f"after {seconds:g} s still waiting until {what}; last seen: {seen!r}")
-        time.sleep(POLL_S)
+        time.sleep(poll_s)

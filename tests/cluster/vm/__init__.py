@@ -1,0 +1,1 @@
+"""Virtual machines under QEMU, for the tests of deployments_test.py."""
