@@ -13,17 +13,19 @@ namespace {
 constexpr std::string_view variable_prefix = "BELLWETHER_";
 constexpr std::size_t name_letters_min = 4;  // a shorter name is close to many
 
-// https://kubernetes.io/docs/concepts/services-networking/service/#environment-variables
-bool is_of_kubernetes(std::string_view name, std::string_view value) {
-  if (name.ends_with("_SERVICE_HOST") || name.find("_SERVICE_PORT") != name.npos) return true;
-  const auto port = name.find("_PORT");
-  if (port == name.npos) return false;
-  const std::string_view behind = name.substr(port + 5);
-  const bool has_number = behind.size() > 1 && behind[0] == '_' && behind[1] >= '0' && behind[1] <= '9';
-  return has_number || value.find("://") != value.npos;
-}
-
 }  // namespace
+
+// https://kubernetes.io/docs/concepts/services-networking/service/#environment-variables
+// Two of these names are also those of flags, BELLWETHER_DNS_PORT and BELLWETHER_NAME, so the value decides.
+bool is_service_link(std::string_view name, std::string_view value) {
+  const auto has = [name](std::string_view part) { return name.find(part) != std::string_view::npos; };
+  if (name.ends_with("_SERVICE_HOST") || has("_SERVICE_PORT") || has("_ENV_")) return true;
+  if (has("_PORT_") && (has("_TCP") || has("_UDP") || has("_SCTP"))) return true;
+  // Docker names a link /CONTAINER/ALIAS.
+  if (name.ends_with("_NAME")) return value.starts_with('/');
+  return name.ends_with("_PORT") &&
+         (value.starts_with("tcp://") || value.starts_with("udp://") || value.starts_with("sctp://"));
+}
 
 Environment environment_of_process() {
   Environment variables;
@@ -50,7 +52,7 @@ std::vector<std::string> misnamed_variables(const Environment& environment,
   for (const auto& [variable, value] : environment) {
     if (!variable.starts_with(variable_prefix) || value.empty() || std::ranges::count(known, variable) > 0)
       continue;
-    if (is_of_kubernetes(variable, value)) continue;
+    if (is_service_link(variable, value)) continue;
     const std::string own = variable.substr(variable_prefix.size());
     const std::string meant = own.size() < name_letters_min ? "" : nearest(own, names);
     if (meant.empty()) continue;

@@ -16,8 +16,11 @@ Environment environment_of_process();
 // --join-timeout is BELLWETHER_JOIN_TIMEOUT.
 std::string variable_of(std::string_view flag);
 
-// What to tell a person about variables that nobody reads, but that are almost called as one of `known`. Kubernetes sets
-// variables for each service, which are left alone if the service is called bellwether.
+// Returns true for a variable that Kubernetes sets for a service, or Docker for a linked container. Such a
+// variable is not a setting, even if the service's name begins with "bellwether".
+bool is_service_link(std::string_view name, std::string_view value);
+
+// Returns a warning for each unknown variable whose name is close to one of `known`, except for service links.
 std::vector<std::string> misnamed_variables(const Environment& environment,
                                             const std::vector<std::string>& known);
 

@@ -53,6 +53,7 @@ void Sources::add_environment(const Environment& environment) {
     if (!is_set && !flag.older_name.empty()) name = variable_of(flag.older_name);
     const auto variable = environment.find(name);
     if (variable == environment.end() || !has_variable(command_, flag) || !open[place_of(flag)]) continue;
+    if (is_service_link(name, variable->second)) continue;
     if (!trimmed(variable->second).empty() || flag.is_never_empty)
       given_[place_of(flag)] = {{variable->second, name}};
   }

@@ -268,5 +268,26 @@ TEST_F(OptionsTest, HelpNamesEveryFlag) {
   }
 }
 
+// The service bellwether-dns once kept every pod from starting.
+TEST_F(OptionsTest, TheVariablesOfServiceLinksAreNotSettings) {
+  for (const char* address : {"udp://10.0.0.1:53", "tcp://[fd00::1]:53", "sctp://10.0.0.1:53"}) {
+    variables_ = {{"BELLWETHER_DNS_PORT", address},
+                  {"BELLWETHER_NAME", "/second/bellwether"},
+                  {"BELLWETHER_1_NAME", "/second/bellwether_1"},
+                  {"BELLWETHER_DNS_PORT_53_UDP", address},
+                  {"BELLWETHER_ENV_NAME", "first"}};
+    const Options options = good({});
+    EXPECT_FALSE(options.dns_port);
+    EXPECT_THAT(options.names, testing::IsEmpty());
+    EXPECT_THAT(options.warnings, testing::IsEmpty());
+    EXPECT_EQ(good({"--config", file_with("dns-port = 8600")}).dns_port, 8600);
+  }
+  variables_ = {{"BELLWETHER_DNS_PORT", "8600"}, {"BELLWETHER_NAME", "first"}};
+  EXPECT_EQ(good({}).dns_port, 8600);
+  EXPECT_THAT(good({}).names, testing::ElementsAre("first"));
+  variables_ = {{"BELLWETHER_DNS_PORT", "http://10.0.0.1:53"}};
+  EXPECT_THAT(bad({}), HasSubstr("BELLWETHER_DNS_PORT"));
+}
+
 }  // namespace
 }  // namespace bellwether::node::options_test
