@@ -153,12 +153,29 @@ class RevokedLogin(LoginsTest):
 
 @with_older_release
 class RevokedLoginInAnUpgrade(LoginsTest):
+    def check_that_nothing_waits(self) -> None:
+        self.accept_logins()
+        new = self.cluster.programs
+        self.cluster.programs = OLD_PROGRAMS
+        self.cluster.add_node()
+        self.cluster.programs = new
+        self.cluster.add_node()
+        nodes = self.cluster.nodes
+        for leader in nodes:
+            self.move_leader(leader)
+            self.revoke("sso:ann")
+            until(lambda: all("was revoked" in refusal(node, self.ann) for node in nodes), "both refuse it")
+            self.revoke("sso:ann", "--undo")
+            self.wait_until_served(self.ann, *nodes)
+
     def test_it_waits_for_the_last_member_whoever_leads(self) -> None:
         known = subprocess.run([f"{OLD_PROGRAMS}/bellwether-node", "--help"], capture_output=True, text=True,
                                timeout=60).stdout
-        if "--secret" not in known or "--logins" in known:
+        if "--logins" in known:
+            return self.check_that_nothing_waits()
+        if "--secret" not in known:
             # Such a release has no mixed cluster to try, and CI would count a skipped test as failed.
-            return self.assertEqual("--secret" in known, "--logins" in known)
+            return
         new = self.cluster.programs
         self.cluster.programs = OLD_PROGRAMS
         older = self.cluster.add_node()

@@ -16,6 +16,8 @@ from closed import ctl
 from harness import packets
 from harness.curl import curl
 from harness.waiting import until
+from issuer import Issuer
+from logins_revocation_test import refusal
 from logs_restored_test import end_of_gap
 from small_kafka import Connection
 from small_kafka_groups import CONSUMER_DESCRIBE
@@ -198,7 +200,10 @@ class Release(ClusterTest):
 
     @with_kcat
     def test_of_528fc75d_opens_whole_with_its_group_of_the_consumer_protocol(self):
-        self.check_topics_and_groups("528fc75d")
+        self.check_consumer_protocol("528fc75d")
+
+    def check_consumer_protocol(self, release):
+        self.check_topics_and_groups(release)
         with Connection(self.cluster.wait_until_serving().port) as kafka:
             [group] = kafka.ask(CONSUMER_DESCRIBE, 0, groups=["shipping"])["groups"]
         self.assertEqual(0, group["error"], group)
@@ -217,7 +222,10 @@ class Release(ClusterTest):
     @with_kcat
     @s3_server.needs_s3_server
     def test_bucket_of_528fc75d_is_restored_whole(self):
-        expected = self.unpack("528fc75d")
+        self.check_bucket_restore("528fc75d")
+
+    def check_bucket_restore(self, release):
+        expected = self.unpack(release)
         server = self.enterContext(s3_server.garage())
         objects, key = self.data / "bucket", self.data / "bucket.key"
         for path in filter(pathlib.Path.is_file, objects.rglob("*")):
@@ -234,7 +242,10 @@ class Release(ClusterTest):
 
     @s3_server.needs_s3_server
     def test_bucket_of_528fc75d_is_continued(self):
-        self.unpack("528fc75d")
+        self.check_bucket_continues("528fc75d")
+
+    def check_bucket_continues(self, release):
+        self.unpack(release)
         server = self.enterContext(s3_server.garage())
         objects, key = self.data / "bucket", self.data / "bucket.key"
         for path in filter(pathlib.Path.is_file, objects.rglob("*")):
@@ -247,6 +258,70 @@ class Release(ClusterTest):
         until(lambda: any(name.endswith(tip) for name in server.objects()), "the chain has a new object")
         verified = self.cluster.ctl("backup", "--verify-bucket", "--json", at=leader)
         self.assertEqual([], json.loads(verified.stdout)["losses"])
+
+    # ---- the sixth release, which has a restored node with reused segments and a revoked login
+
+    @with_kcat
+    def test_of_a13edd5a_opens_whole_with_its_group_of_the_consumer_protocol(self):
+        self.check_consumer_protocol("a13edd5a")
+
+    @with_kcat
+    def test_backup_of_a13edd5a_is_restored_topic_by_topic(self):
+        expected = self.unpack("a13edd5a")
+        # The next test has these two topics.
+        del expected["topics"]["payments"], expected["topics"]["users"]
+        self.check_restore_by_topic(expected)
+
+    @with_kcat
+    def test_backup_of_a13edd5a_is_restored_whole_and_its_topics_with_gaps_one_by_one(self):
+        self.check_topics_with_gaps(self.check_restore("a13edd5a"))
+
+    @with_kcat
+    @s3_server.needs_s3_server
+    def test_bucket_of_a13edd5a_is_restored_whole(self):
+        self.check_bucket_restore("a13edd5a")
+
+    @s3_server.needs_s3_server
+    def test_bucket_of_a13edd5a_is_continued(self):
+        self.check_bucket_continues("a13edd5a")
+
+    def start_restored(self, restored):
+        secret = self.data / "cluster.secret"
+        token = ctl("token", "test", "all", "--secret", secret).strip()
+        self.enterContext(mock.patch.dict(os.environ, {packets.TOKEN_VARIABLE: token}, BELLWETHER_SECRET=str(secret)))
+        node = self.cluster.new_node()
+        (self.data / str(restored["port"])).rename(node.data)
+        node.start("--clusterip", node.address, "--logins", self.data / "logins.json")
+        until(lambda: self.cluster.is_voter(node), "the restored node leads")
+        return self.cluster.wait_until_serving()
+
+    def test_restored_node_of_a13edd5a_keeps_its_offsets_and_writes_on_in_a_reused_segment(self):
+        def audit():
+            lines = self.cluster.ctl("tail", "--topic", "audit", "--json").stdout.splitlines()
+            return [[one["offset"], one["message"]] for one in map(json.loads, lines)]
+        restored = self.unpack("a13edd5a")["restored"]
+        node = self.start_restored(restored)
+        self.assertEqual(restored["audit"], audit())
+        self.cluster.ctl("append", "--topic", "audit", "new").check_returncode()
+        node.kill()
+        node.start()
+        self.cluster.wait_until_serving()
+        self.assertEqual([*restored["audit"], [restored["audit"][-1][0] + 1, "new"]], audit())
+        node.stop()
+        ctl("inspect", node.data, "--verify")
+
+    def test_login_that_a13edd5a_has_revoked_stays_revoked_until_the_undo(self):
+        restored = self.unpack("a13edd5a")["restored"]
+        # The archive lacks the provider's private key, so the provider gets a new one.
+        issuer = Issuer(self.addCleanup)
+        (self.data / "keys.json").write_text(json.dumps({"keys": [issuer.keys[0].jwk]}))
+        url = json.loads((self.data / "logins.json").read_text())["sso"]["issuer"]
+        former, other = (issuer.jwt(name, "staff", iss=url) for name in ("former", "other"))
+        node = self.start_restored(restored)
+        until(lambda: not refusal(node, other), "the node serves another login")
+        self.assertIn("was revoked", refusal(node, former))
+        self.cluster.ctl("revoke", restored["revoked"], "--undo").check_returncode()
+        until(lambda: not refusal(node, former), "the node serves the login again")
 
     # ---- secured clusters
 
@@ -261,6 +336,9 @@ class Release(ClusterTest):
 
     def test_of_528fc75d_that_was_secured_stays_secured_and_knows_its_tokens(self):
         self.check_secured("528fc75d")
+
+    def test_of_a13edd5a_that_was_secured_stays_secured_and_knows_its_tokens(self):
+        self.check_secured("a13edd5a")
 
     def check_secured(self, release):
         port = self.unpack(release)["closed_port"]
