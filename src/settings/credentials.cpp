@@ -1,7 +1,6 @@
 #include "settings/credentials.hpp"
 
 #include <openssl/crypto.h>
-#include <pwd.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -15,6 +14,7 @@
 #include <utility>
 
 #include "access/login_name.hpp"
+#include "settings/data_owner.hpp"
 #include "settings/login_files.hpp"
 #include "settings/plain_text.hpp"
 #include "settings/readers.hpp"
@@ -27,15 +27,6 @@ constexpr std::size_t credential_file_bytes_max = 64 * 1024;
 
 tl::unexpected<Error> bad_credentials(std::string why) {
   return failure(std::errc::invalid_argument, std::move(why));
-}
-
-// A node also reads files on the thread that calls its identity providers, and getpwuid() is not thread-safe.
-std::string user_name() {
-  std::array<char, 4096> strings{};
-  passwd entry{};
-  passwd* user = nullptr;
-  ::getpwuid_r(::geteuid(), &entry, strings.data(), strings.size(), &user);
-  return user == nullptr ? std::to_string(::geteuid()) : std::string(user->pw_name);
 }
 
 using SharedCredentials = std::shared_ptr<const transport::Credentials>;
@@ -144,8 +135,9 @@ Result<std::string> read_start_of_file(const std::string& path, std::size_t byte
     const std::error_code why(errno, std::generic_category());
     OPENSSL_cleanse(text.data(), size);
     const std::string cure = why == std::errc::permission_denied
-                                 ? "; this program runs as " + user_name() + ": chown " + user_name() + " " +
-                                       shell_word(path) + " lets it read the file"
+                                 ? "; this program runs as " + user_name(::geteuid()) + ": chown " +
+                                       user_name(::geteuid()) + " " + shell_word(path) +
+                                       " lets it read the file"
                                  : "";
     return bad_credentials(path + " cannot be read: " + why.message() + cure);
   }
@@ -264,7 +256,7 @@ std::string name_of_machine() {
   return host.data();
 }
 
-std::string user_and_host() { return user_name() + "@" + name_of_machine(); }
+std::string user_and_host() { return user_name(::geteuid()) + "@" + name_of_machine(); }
 
 bool has_login() { return transport::Credentials::in_use() != nullptr; }
 

@@ -60,6 +60,7 @@ std::string how_to_start(const Options& options, const backup::Contents& content
     text +=
         "the former cluster was secured: start this node with --secret. A new secret works, too, but clients "
         "then need new tokens and certificates\n";
+  text += line_about_user(options.directory);
   text += "start it: bellwether-node --data-dir " + settings::shell_word(options.directory);
   if (!bucket_url.empty()) {
     const bucket::Files& files = options.bucket_files;
@@ -107,6 +108,15 @@ std::string what_was_restored(const Options& options, const backup::Contents& co
   return text + warning_about_locks(restored.state.store().sessions());
 }
 
+// A node that runs as a user of its own could not open what root has written. Returns false if that remains so.
+bool give_to_user_of_node(const std::string& directory, bool is_new) {
+  if (::geteuid() != 0) return true;
+  if (is_new && !give_to_owner_of_parent(directory)) return false;
+  auto owner = settings::owner_of_data(directory);
+  if (!owner) owner = settings::owner_of(directory);
+  return owner && give_contents_to(*owner, directory);
+}
+
 // Returns an empty string if the backup is recent enough.
 std::string why_too_old(const Options& options, std::uint64_t complete_to_ms, std::uint64_t now_ms) {
   if (!options.backup_age_max) return "";
@@ -150,6 +160,10 @@ int run_check(const Options& options) {
 
 int run_restore(const Options& options) {
   if (options.directory.empty()) return run_topic_restore(options);
+  if (::geteuid() != 0) {
+    if (const auto owned = settings::check_data_owner(options.directory); !owned)
+      return not_done(owned.error().what);
+  }
   BackupSource source(options);
   auto reader = source.open();
   if (!reader) return not_done(reader.error().what);
@@ -164,17 +178,18 @@ int run_restore(const Options& options) {
         *reader, options.directory, source.limit(), [&line](double share) { line.show(share); }, how);
   }();
   if (!restored) {
+    // The next attempt takes the owner from what this one leaves. A directory that a node uses stays as it is.
+    if (restored.error().code != std::errc::device_or_resource_busy &&
+        backup::check_unused(options.directory))
+      give_to_user_of_node(options.directory, is_new);
     const bool is_full = restored.error().code == std::errc::no_space_on_device;
     return not_done(
-        restored.error().what +
+        settings::with_permission_advice(restored.error().what, options.directory) +
         (is_full ? "; use a larger disk, or leave out the oldest messages with --retain-bytes SIZE. A backup "
                    "also has messages that the nodes' --retain-bytes or --retain-age had deleted"
                  : ""));
   }
-  // A node that runs as a user of its own could not open what root has written.
-  const bool is_given = ::geteuid() != 0 || ((!is_new || give_to_owner_of_parent(options.directory)) &&
-                                             give_all_to_owner(options.directory));
-  if (!is_given) {
+  if (!give_to_user_of_node(options.directory, is_new)) {
     return not_done("the backup is restored, but what was written in " + options.directory +
                     " belongs to root: give it to the node's user with chown -R");
   }

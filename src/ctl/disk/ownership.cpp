@@ -10,15 +10,14 @@
 namespace bellwether::ctl {
 
 // fts(3) goes through no link, and through no folder that is exchanged for one meanwhile.
-bool give_all_to_owner(std::string directory) {
-  struct stat owner {};
-  if (::stat(directory.c_str(), &owner) != 0) return false;
+bool give_contents_to(const settings::FileOwner& owner, std::string directory) {
   char* roots[] = {directory.data(), nullptr};
   const std::unique_ptr<FTS, int (*)(FTS*)> tree(::fts_open(roots, FTS_PHYSICAL | FTS_COMFOLLOW, nullptr),
                                                  ::fts_close);
   if (!tree) return false;
   while (const FTSENT* entry = ::fts_read(tree.get())) {
-    if (::lchown(entry->fts_accpath, owner.st_uid, owner.st_gid) != 0) return false;
+    if (entry->fts_level == FTS_ROOTLEVEL) continue;
+    if (::lchown(entry->fts_accpath, owner.user, owner.group) != 0) return false;
   }
   return errno == 0;  // else it was not gone through to its end
 }
@@ -27,6 +26,13 @@ bool give_to_owner_of_parent(const std::string& directory) {
   struct stat owner {};
   return ::stat((directory + "/..").c_str(), &owner) == 0 &&
          ::lchown(directory.c_str(), owner.st_uid, owner.st_gid) == 0;
+}
+
+std::string line_about_user(const std::string& directory) {
+  const auto owner = settings::owner_of_data(directory);
+  if (!owner || owner->user == ::geteuid()) return {};
+  return "the data belongs to the user " + settings::user_name(owner->user) +
+         ": run the node as that user, by its service or with sudo -u\n";
 }
 
 }  // namespace bellwether::ctl

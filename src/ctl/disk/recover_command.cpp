@@ -103,12 +103,14 @@ int carry_out(storage::DataDirectory& directory, Survivor survivor) {
         "; the recovery may have begun: run the same command again, or, if the node still starts, "
         "nothing has changed");
   }
-  return print(what_was_done(survivor));
+  return print(what_was_done(survivor) + line_about_user(directory.path()));
 }
 
 int recover(const Options& options, storage::DataDirectory& directory) {
   const auto survivor = storage::examine_survivor(directory, random_name());
-  if (!survivor) return not_done(survivor.error().what + ". Nothing was changed");
+  if (!survivor)
+    return not_done(
+        settings::with_permission_advice(survivor.error().what + ". Nothing was changed", directory.path()));
   if (write_to_stdout(what_is_there(*survivor, directory.path()) + what_it_means) == Written::failed)
     return not_done("stdout cannot be written; nothing was changed");
   if (!options.accept_loss) return not_done("nothing was changed: --accept-loss is needed to do it");
@@ -123,13 +125,18 @@ int recover(const Options& options, storage::DataDirectory& directory) {
 int run_recover(const Options& options) {
   const std::filesystem::path path = options.directory;
   std::error_code error;
-  if (!std::filesystem::is_directory(path / "log", error))
+  if (!std::filesystem::is_directory(path / "log", error) && error != std::errc::permission_denied)
     return not_done(path.string() + " is not a data directory of a node: it has no directory named log");
+  // Only root can give the new files to the node's user afterwards.
+  const bool is_root = ::geteuid() == 0;
+  if (const auto owned = is_root ? Result<void>() : settings::check_data_owner(path); !owned)
+    return not_done(owned.error().what);
+  const auto owner = settings::owner_of_data(path);
   auto directory = storage::DataDirectory::open(path);
-  if (!directory) return not_done(directory.error().what);
+  if (!directory) return not_done(settings::with_permission_advice(directory.error().what, path));
   const int status = recover(options, *directory);
   // What root has written, now or in an attempt that was cut short, the node's own user could not open.
-  if (::geteuid() == 0 && !give_all_to_owner(directory->path().string()))
+  if (is_root && owner && !give_contents_to(*owner, directory->path().string()))
     return not_done("what was written in " + path.string() +
                     " belongs to root: give it to the node's user with chown -R");
   return status;
