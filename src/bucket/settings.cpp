@@ -65,9 +65,8 @@ class CredentialsFile {
 
 Result<void> read_access_key(const Files& files, const settings::Environment& environment, Settings& to) {
   if (!files.credentials.empty()) {
-    const std::string profile =
-        files.profile.empty() ? variable_among(environment, {"AWS_PROFILE"}) : files.profile;
-    to.access_key = [file = std::make_shared<CredentialsFile>(files.credentials, profile)] {
+    if (files.profile.empty()) to.files.profile = variable_among(environment, {"AWS_PROFILE"});
+    to.access_key = [file = std::make_shared<CredentialsFile>(files.credentials, to.files.profile)] {
       return file->read();
     };
     return {};
@@ -176,6 +175,7 @@ bool is_url(std::string_view text) {
 Result<Settings> read_settings(std::string_view url, const Files& files,
                                const settings::Environment& environment) {
   Settings read;
+  read.files = files;
   read.region = settings::unquoted(files.region);
   if (read.region.empty()) read.region = variable_among(environment, {"AWS_REGION", "AWS_DEFAULT_REGION"});
   if (read.region.empty()) read.region = "us-east-1";
@@ -186,6 +186,17 @@ Result<Settings> read_settings(std::string_view url, const Files& files,
       .and_then([&] { return read_cipher(files.key, read.cipher); })
       .and_then([&] { return read_access_key(files, environment, read); })
       .map([&] { return read; });
+}
+
+Result<void> check_key_file(const Settings& in_use) {
+  Cipher cipher;
+  if (auto read = read_cipher(in_use.files.key, cipher); !read) return read;
+  if (cipher.mark() == in_use.cipher.mark()) return {};
+  return bad_setting(in_use.files.key + " no longer has the key that encrypts the backup");
+}
+
+Result<void> check_credentials_file(const Settings& in_use) {
+  return CredentialsFile(in_use.files.credentials, in_use.files.profile).read().map([](const AccessKey&) {});
 }
 
 }  // namespace bellwether::bucket

@@ -15,6 +15,15 @@
 
 namespace bellwether::bucket {
 
+struct Files {
+  // Without a key file, or with "none", the objects are not encrypted.
+  std::string key;
+  std::string credentials;
+  // These two take precedence over AWS_PROFILE and AWS_REGION.
+  std::string profile = {};
+  std::string region = {};
+};
+
 struct Settings {
   // The path is "/BUCKET", or empty if the host's name has the bucket.
   transport::Url server;
@@ -26,15 +35,8 @@ struct Settings {
   // Returns the current credentials, which may be replaced while the program runs.
   std::function<Result<AccessKey>()> access_key;
   Cipher cipher;
-};
-
-struct Files {
-  // Without a key file, or with "none", the objects are not encrypted.
-  std::string key;
-  std::string credentials;
-  // These two take precedence over AWS_PROFILE and AWS_REGION.
-  std::string profile = {};
-  std::string region = {};
+  // The key and the credentials come from these files. The profile may be that of AWS_PROFILE.
+  Files files = {};
 };
 
 // Returns --bucket-key, --bucket-credentials, --bucket-profile and --bucket-region.
@@ -42,5 +44,8 @@ std::vector<settings::Flag> file_flags(Files& files);
 bool is_url(std::string_view text);
 Result<Settings> read_settings(std::string_view url, const Files& files,
                                const settings::Environment& environment);
+// These two read a file again, and fail if a restarted program could not continue the backup with it.
+Result<void> check_key_file(const Settings& in_use);
+Result<void> check_credentials_file(const Settings& in_use);
 
 }  // namespace bellwether::bucket

@@ -51,12 +51,16 @@ LoginService::LoginService(asio::any_io_executor executor, std::unique_ptr<Provi
 
 // ---- the file and the keys
 
-// Parsing a large file takes milliseconds, so an unchanged one is skipped.
+// Parsing a large file takes milliseconds, so an unchanged one is skipped while the files that it names are readable.
 void LoginService::reread(const std::string& path) {
   const auto text = settings::read_small_file(path, logins_file_bytes_max);
   if (!text) return use(tl::unexpected(text.error()));
   const bool is_same = std::exchange(file_text_, *text) == *text && !text->empty();
-  if (!is_same || !file_failure_.empty()) use(logins_in_file(path, *text));
+  const auto lacks_file = [](const auto& source) {
+    return !check_named_files(*source.second->provider().settings);
+  };
+  if (!is_same || !file_failure_.empty() || std::ranges::any_of(sources_, lacks_file))
+    use(logins_in_file(path, *text));
 }
 
 void LoginService::use(Result<LoginsFile> file) {

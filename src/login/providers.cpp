@@ -173,6 +173,8 @@ void check_against_others(const Provider& provider, const std::vector<Provider>&
   }
 }
 
+}  // namespace
+
 Result<void> check_named_files(const Provider& provider) {
   for (const std::string& path :
        {provider.has_key_file() ? provider.keys : "", provider.ca_file, provider.bearer_file,
@@ -183,8 +185,6 @@ Result<void> check_named_files(const Provider& provider) {
   }
   return {};
 }
-
-}  // namespace
 
 bool Provider::extends(const Provider& former) const {
   Provider with_former_rules = *this;

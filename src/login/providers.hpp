@@ -73,6 +73,8 @@ struct LoginsFile {
   access::Fingerprint fingerprint{};
 };
 
+// Fails if a file that the entry names cannot be opened.
+Result<void> check_named_files(const Provider& provider);
 // Paths in the text are relative to `folder`.
 Result<LoginsFile> parse_logins(std::string_view text, const std::filesystem::path& folder);
 // These two also check that the files which the entries name can be opened. The message begins with the path.

@@ -5,8 +5,21 @@
 
 #include "node/report/log.hpp"
 #include "settings/credentials.hpp"
+#include "settings/shell_word.hpp"
 
 namespace bellwether::node {
+
+Result<access::Keyring> reread_secrets(const std::string& path, const access::Keyring& in_use) {
+  auto read = settings::read_keyring(path);
+  const auto is_known = [&](const access::Keys& keys) { return in_use.find(keys.mark()) != nullptr; };
+  if (!read || std::ranges::any_of(read->all(), is_known)) return read;
+  return failure(
+      std::errc::invalid_argument,
+      path +
+          " has none of the secrets that this node uses. If the other members use this file, restart "
+          "this node. Otherwise put the former file back: a rotation begins with bellwetherctl secret " +
+          settings::shell_word(path) + " --next");
+}
 
 AccessFiles::AccessFiles(asio::io_context& io, std::string secret_file,
                          std::shared_ptr<access::Keyring> keyring, std::vector<std::string> certificate_files,
@@ -32,19 +45,10 @@ void AccessFiles::look() {
 }
 
 std::string AccessFiles::look_at_secrets() {
-  auto read = settings::read_keyring(secret_file_);
+  auto read = reread_secrets(secret_file_, *keyring_);
   if (!read) return read.error().what + "; the secrets in use stay as they are";
-  const auto is_known = [this](const access::Keys& keys) { return keyring_->find(keys.mark()) != nullptr; };
-  const bool is_same =
-      std::ranges::equal(read->all(), keyring_->all(), {}, &access::Keys::mark, &access::Keys::mark);
-  if (!is_same && std::ranges::none_of(read->all(), is_known)) {
-    return secret_file_ +
-           " has none of the secrets that this node uses, and no other member could reach it with it. Make a "
-           "new "
-           "secret with bellwetherctl secret " +
-           secret_file_ + " --next; the secrets in use stay as they are";
-  }
-  if (is_same) return {};
+  if (std::ranges::equal(read->all(), keyring_->all(), {}, &access::Keys::mark, &access::Keys::mark))
+    return {};
   keyring_->replace(*std::move(read));
   log::info("this node uses the secrets of " + secret_file_ +
             " now: " + std::to_string(keyring_->all().size()) + ", the newest with the mark " +

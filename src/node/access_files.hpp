@@ -18,6 +18,9 @@
 
 namespace bellwether::node {
 
+// Fails if the file cannot be read, or has none of the secrets in use.
+Result<access::Keyring> reread_secrets(const std::string& path, const access::Keyring& in_use);
+
 class AccessFiles {
  public:
   static constexpr std::chrono::seconds looked_at_every{10};

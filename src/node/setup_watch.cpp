@@ -76,7 +76,10 @@ std::vector<std::string> shared_flags(const Options& options) {
 }
 
 SetupWatch::SetupWatch(NodeId self, const Options& options)
-    : self_(self), keyring_(options.keyring), restore_note_(options.data_directory / "restored-from-bucket") {
+    : self_(self),
+      keyring_(options.keyring),
+      restore_note_(options.data_directory / "restored-from-bucket"),
+      start_files_(options) {
   members_[self] = {.flags = shared_flags(options), .clock_ahead_ms = 0};
   if (!options.bucket) std::getline(std::ifstream(restore_note_), unused_bucket_);
 }
@@ -128,6 +131,9 @@ void SetupWatch::add_to(service::Vitals& vitals) {
     for (auto& [label, text] : logins->failures())
       vitals.login_failures.push_back({std::move(label), std::move(text)});
   }
+  // The files may be on the stalled disk, where a read would block this thread.
+  if (!vitals.is_disk_stalled)
+    vitals.unusable_files = start_files_.problems(std::chrono::steady_clock::now());
   std::error_code ignored;
   if (!unused_bucket_.empty() && !vitals.is_disk_stalled && !std::filesystem::exists(restore_note_, ignored))
     unused_bucket_.clear();

@@ -1,5 +1,5 @@
 // node/setup_watch.hpp: collects how the members are set up, for the list of problems: the flags that have to be
-// equal, the clocks, failing logins, and whether a restored cluster has a backup again.
+// equal, the clocks, failing logins, unusable files, and whether a restored cluster has a backup again.
 // Threads: the I/O thread.
 #pragma once
 
@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "node/options/options.hpp"
+#include "node/start_files.hpp"
 #include "protocol/packets.hpp"
 #include "service/problems.hpp"
 
@@ -47,6 +48,7 @@ class SetupWatch {
   // `bellwetherctl restore` leaves this file, with the bucket's URL.
   const std::filesystem::path restore_note_;
   std::string unused_bucket_;
+  StartFiles start_files_;
   std::map<NodeId, Member> members_;
 };
 

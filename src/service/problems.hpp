@@ -55,6 +55,8 @@ struct Vitals {
   std::vector<Notice> expiries;
   // The subject is the label of a provider whose keys cannot be fetched, or empty for the file of --logins.
   std::vector<Notice> login_failures;
+  // Each text names a flag, and says why a restarted node could not use its file.
+  std::vector<std::string> unusable_files;
   std::uint64_t damaged_files = 0;
   bool is_disk_stalled = false;
   // Members that this node has reached cannot connect to it.

@@ -25,10 +25,10 @@ SUBJECTS = {
     "src/api/http": "http bad_http log_calls console_calls committed_reads proxy readme shippers spellings rights "
                     "logins_http",
     "src/api/kafka": "kafka* logins_kafka late_requests committed_reads rights topic_rules",
-    "src/api/problems": "doctor rights alerts",
+    "src/api/problems": "doctor rights alerts start_files",
     "src/api/syslog": "syslog senders",
     "src/backup": BACKUPS,
-    "src/bucket": "backup_bucket release",
+    "src/bucket": "backup_bucket release start_files",
     "src/client": "clients ctl_failover killing files library log_tools jobs beliefs published_ports "
                   "logins_programs",
     "src/compaction": "compaction combinations",
@@ -38,7 +38,7 @@ SUBJECTS = {
     "src/election": f"{FAILOVER} links",
     "src/json_input": "topic_copies keys_as_text console_calls",
     "src/library": "library examples start beliefs logins_programs",
-    "src/login": "logins*",
+    "src/login": "logins* start_files",
     "src/metrics": "metrics",
     "src/node/engine": f"{FAILOVER} {TOPICS} disk_faults full_disk repair retention isolation overload purge",
     "src/node/joining": "joining founder morning rejoin recover names kubernetes old_copies forgotten_secret volume",

@@ -43,8 +43,6 @@ struct Raw {
   std::optional<std::uint64_t> replay_bytes;
   std::optional<nanoseconds> retain_age;
   std::string log_format = "text";
-  std::string traces_headers;
-  std::string config;
   std::optional<milliseconds> join_timeout;
   std::optional<milliseconds> rebalance_delay;
   milliseconds evict_after{};
@@ -365,12 +363,12 @@ void define_diagnostics(std::vector<settings::Flag>& flags, Raw& raw) {
   flags.push_back({.names = "--traces-headers",
                    .value = "FILE",
                    .help = "headers for the collector, one NAME: VALUE per line",
-                   .reader = settings::into_path(raw.traces_headers),
+                   .reader = settings::into_path(raw.options.traces_headers_file),
                    .needs = "--traces"});
   flags.push_back({.names = "--config",
                    .value = "FILE",
                    .help = "read flags from this file, one NAME = VALUE per line",
-                   .reader = settings::into_path(raw.config)});
+                   .reader = settings::into_path(raw.options.config_file)});
 }
 
 std::vector<settings::HelpSection> help_sections() {
@@ -518,13 +516,13 @@ void derive_retention(Raw& raw) {
   }
 }
 
-void derive_traces(Raw& raw) {
-  if (!raw.options.traces || raw.traces_headers.empty()) return;
-  auto headers = tracing::read_headers_file(raw.traces_headers);
+void derive_traces(Options& options) {
+  if (!options.traces || options.traces_headers_file.empty()) return;
+  auto headers = tracing::read_headers_file(options.traces_headers_file);
   if (!headers) throw UsageError{"--traces-headers: " + headers.error().what};
-  raw.options.traces->headers = *std::move(headers);
-  if (auto warning = settings::warning_about_readers(raw.traces_headers); !warning.empty())
-    raw.options.warnings.push_back(std::move(warning));
+  options.traces->headers = *std::move(headers);
+  if (auto warning = settings::warning_about_readers(options.traces_headers_file); !warning.empty())
+    options.warnings.push_back(std::move(warning));
 }
 
 void derive_dns(Options& options) {
@@ -556,7 +554,7 @@ Options derive(Raw raw) {
   derive_own_address(raw);
   if (!raw.options.is_dev) derive_seeds(raw);
   derive_retention(raw);
-  derive_traces(raw);
+  derive_traces(raw.options);
   derive_dns(raw.options);
   auto& options = raw.options;
   options.join_timeout_is_given = raw.join_timeout.has_value();

@@ -92,6 +92,8 @@ struct Options {
   std::uint64_t bucket_verify_bytes = 1024UL * 1024 * 1024;
   // The node makes spans only if it has a collector.
   std::optional<tracing::Collector> traces;
+  std::string traces_headers_file;
+  std::string config_file;
   std::string log_level = "info";
   bool log_json = false;
   std::string log_file;               // empty: stderr
