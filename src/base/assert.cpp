@@ -1,12 +1,14 @@
 #include "base/assert.hpp"
 
-#include <cstdio>
 #include <cstdlib>
+
+#include "base/journal.hpp"
 
 namespace bellwether {
 
 void assertion_failed(const char* expression, const char* file, int line) {
-  std::fprintf(stderr, "%s:%d: assertion failed: %s\n", file, line, expression);
+  journal::print(journal::Priority::critical,
+                 std::string(file) + ":" + std::to_string(line) + ": assertion failed: " + expression + "\n");
   std::abort();
 }
 

@@ -18,10 +18,16 @@ Console::~Console() {
 }
 
 void Console::say(const std::string& line) {
-  if (!quiet_) write_above_progress(line);
+  if (!quiet_) write_above_progress(journal::Priority::info, line);
 }
 
-void Console::error(const std::string& line) { write_above_progress("bellwether-producer: " + line); }
+void Console::warn(const std::string& line) {
+  if (!quiet_) write_above_progress(journal::Priority::warning, line);
+}
+
+void Console::error(const std::string& line) {
+  write_above_progress(journal::Priority::error, "bellwether-producer: " + line);
+}
 
 void Console::progress(const std::string& line) {
   if (!shows_progress_) return;
@@ -29,9 +35,9 @@ void Console::progress(const std::string& line) {
   progress_ = line;
 }
 
-void Console::write_above_progress(const std::string& line) {
+void Console::write_above_progress(journal::Priority priority, const std::string& line) {
   if (progress_.empty()) {
-    std::fprintf(stderr, "%s\n", line.c_str());
+    journal::print(priority, line + "\n");
   } else {
     std::fprintf(stderr, "%s%s\n%s", erase_line, line.c_str(), progress_.c_str());
   }

@@ -5,6 +5,8 @@
 
 #include <string>
 
+#include "base/journal.hpp"
+
 namespace bellwether::producer {
 
 class Console {
@@ -13,12 +15,13 @@ class Console {
   ~Console();  // leaves no half line behind
 
   void say(const std::string& line);    // unless quiet
+  void warn(const std::string& line);   // unless quiet
   void error(const std::string& line);  // always
   void progress(const std::string& line);
   bool shows_progress() const { return shows_progress_; }
 
  private:
-  void write_above_progress(const std::string& line);
+  void write_above_progress(journal::Priority priority, const std::string& line);
 
   bool quiet_;
   bool shows_progress_;

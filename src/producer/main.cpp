@@ -1,6 +1,5 @@
 // producer/main.cpp: the program bellwether-producer.
 #include <csignal>
-#include <cstdio>
 #include <exception>
 #include <memory>
 #include <utility>
@@ -17,13 +16,13 @@ int main(int argc, char** argv) try {
   if (!parsed.options.files.empty()) {
     auto opened = files::FileSource::open(parsed.options);
     if (!opened) {
-      std::fprintf(stderr, "bellwether-producer: %s\n", opened.error().what.c_str());
+      Console(parsed.options.quiet).error(opened.error().what);
       return static_cast<int>(ExitStatus::not_all_acknowledged);
     }
     files = std::move(*opened);
   }
   return static_cast<int>(Producer(std::move(parsed.options), std::move(files)).run());
 } catch (const std::exception& error) {
-  std::fprintf(stderr, "bellwether-producer: %s\n", error.what());
+  bellwether::producer::Console(/*quiet=*/true).error(error.what());
   return 1;
 }

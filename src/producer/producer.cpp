@@ -86,8 +86,8 @@ client::Appender::Events Producer::events() {
     statistics_.on_leader();
     console_.say("the leader is " + address);
   };
-  events.on_warning = [this](const std::string& warning) { console_.say("warning: " + warning); };
-  events.on_waiting = [this](const std::string& reason) { console_.say("waiting: " + reason); };
+  events.on_warning = [this](const std::string& warning) { console_.warn("warning: " + warning); };
+  events.on_waiting = [this](const std::string& reason) { console_.warn("waiting: " + reason); };
   events.on_finished = [this] { end(ExitStatus::all_acknowledged); };
   events.on_failed = [this](const client::AppendFailure& failure) { on_failed(failure); };
   return events;

@@ -6,6 +6,7 @@
 #include <system_error>
 #include <utility>
 
+#include "base/journal.hpp"
 #include "settings/arguments.hpp"
 #include "settings/plain_text.hpp"
 #include "settings/sources.hpp"
@@ -179,18 +180,25 @@ Outcome read_settings(const Command& program, const std::vector<std::string>& ty
   return outcome;
 }
 
+int print_exit(const Exit& exit) {
+  if (exit.status == 0) {
+    std::fputs(exit.text.c_str(), stdout);
+  } else {
+    journal::print(journal::Priority::error, exit.text);
+  }
+  return exit.status;
+}
+
 std::optional<int> read_command_line(const Command& program, int count, char** arguments, Outcome& outcome) {
   outcome = read_settings(program, {arguments + 1, arguments + count}, environment_of_process());
   for (const std::string& warning : outcome.warnings)
-    std::fprintf(stderr, "%s: %s\n", program.name.c_str(), warning.c_str());
+    journal::print(journal::Priority::warning, program.name + ": " + warning + "\n");
   if (!outcome.exit) return std::nullopt;
-  std::fputs(outcome.exit->text.c_str(), outcome.exit->status == 0 ? stdout : stderr);
-  return outcome.exit->status;
+  return print_exit(*outcome.exit);
 }
 
 int refuse(const Command& program, const std::string& why) {
-  std::fputs(mistake(program, program, why).text.c_str(), stderr);
-  return usage_error;
+  return print_exit(mistake(program, program, why));
 }
 
 }  // namespace bellwether::settings

@@ -19,6 +19,9 @@ struct Exit {  // --help, --version, or a mistake
   std::string text;  // status 0: for stdout; else for stderr
 };
 
+// Prints the text, and returns the status.
+int print_exit(const Exit& exit);
+
 struct Outcome {
   std::optional<Exit> exit;            // set: the program ends at once
   std::string command;                 // that was named; empty where a program has none

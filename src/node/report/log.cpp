@@ -19,6 +19,7 @@
 #include <thread>
 #include <utility>
 
+#include "base/journal.hpp"
 #include "base/printable.hpp"
 
 namespace bellwether::node::log {
@@ -71,6 +72,23 @@ class File : public spdlog::sinks::base_sink<std::mutex> {
   std::atomic<bool> is_old_{false};
 };
 
+class Journal : public spdlog::sinks::base_sink<std::mutex> {
+ protected:
+  void sink_it_(const spdlog::details::log_msg& message) override {
+    spdlog::memory_buf_t line;
+    formatter_->format(message, line);
+    journal::print(priority_of(message.level), {line.data(), line.size()});
+  }
+  void flush_() override {}
+
+ private:
+  static journal::Priority priority_of(spdlog::level::level_enum level) {
+    if (level >= spdlog::level::err) return journal::Priority::error;
+    if (level == spdlog::level::warn) return journal::Priority::warning;
+    return level == spdlog::level::info ? journal::Priority::info : journal::Priority::debug;
+  }
+};
+
 std::shared_ptr<spdlog::async_logger> logger;
 std::shared_ptr<File> log_file;  // none: stderr
 std::atomic<std::uint64_t> node_id{0};
@@ -101,6 +119,7 @@ void write(spdlog::level::level_enum level, std::string_view text) {
 
 spdlog::sink_ptr sink() {
   if (log_file) return log_file;
+  if (journal::is_stderr()) return std::make_shared<Journal>();
   return std::make_shared<spdlog::sinks::ansicolor_stderr_sink_mt>();
 }
 
@@ -112,7 +131,10 @@ Result<void> start(const Settings& settings) {
     log_file = std::make_shared<File>(settings.file);
     if (!log_file->is_open()) {
       const std::error_code why(errno, std::generic_category());
-      return failure(why, "--log-file " + settings.file + " cannot be opened: " + why.message());
+      const char* remedy = why == std::errc::permission_denied
+                               ? ". Give the file and its folder to the node's user with chown"
+                               : "";
+      return failure(why, "--log-file " + settings.file + " cannot be opened: " + why.message() + remedy);
     }
   }
   spdlog::init_thread_pool(lines_waiting_max, 1);
@@ -146,7 +168,8 @@ void error(std::string_view text) { write(spdlog::level::err, text); }
 void fatal(std::string_view text) {
   const auto line =
       (json ? json_line(spdlog::level::critical, text) : "bellwether-node: " + printable(text)) + "\n";
-  const auto told = ::write(STDERR_FILENO, line.data(), line.size());
+  const std::string shown = journal::with_priority(journal::Priority::critical, line);
+  const auto told = ::write(STDERR_FILENO, shown.data(), shown.size());
   static_cast<void>(told);  // there is nobody left to tell
   if (!log_file) return;
   std::packaged_task<void()> write_file([file = log_file, line] { file->write_now(line); });
