@@ -2,7 +2,6 @@
 #include <malloc.h>
 
 #include <csignal>
-#include <cstdio>
 #include <cstdlib>
 #include <functional>
 #include <memory>
@@ -29,6 +28,7 @@
 #include "node/options/options.hpp"
 #include "node/program.hpp"
 #include "node/report/log.hpp"
+#include "node/start_files.hpp"
 
 namespace {
 
@@ -59,12 +59,17 @@ void tell_dns_metrics(const bellwether::dns::Server& dns, bellwether::metrics::E
   exposition.counters("bellwether_dns_responses_total", "DNS responses by their code.", samples);
 }
 
+int refuse_to_start(const bellwether::Error& error) {
+  return bellwether::settings::print_exit(
+      {bellwether::node::exit_status::failed, "bellwether-node: " + error.what + "\n"});
+}
+
 int run(const bellwether::node::Options& options) {
   namespace log = bellwether::node::log;
-  if (const auto started = log::start({options.log_level, options.log_json, options.log_file}); !started) {
-    std::fprintf(stderr, "bellwether-node: %s\n", started.error().what.c_str());
-    return bellwether::node::exit_status::failed;
-  }
+  // This check comes first, because the wrong user must not create the log file either.
+  if (const auto owned = bellwether::node::check_user(options); !owned) return refuse_to_start(owned.error());
+  if (const auto started = log::start({options.log_level, options.log_json, options.log_file}); !started)
+    return refuse_to_start(started.error());
   for (const std::string& warning : options.warnings) log::warn(warning);
   int status = 0;
   bool is_over = false;
@@ -127,15 +132,11 @@ int main(int count, char** arguments) {
   std::signal(SIGINT, SIG_DFL);
   const std::vector<std::string> given(arguments + 1, arguments + count);
   auto options = bellwether::node::parse_options(given, bellwether::settings::environment_of_process());
-  if (const auto* early = std::get_if<bellwether::node::EarlyExit>(&options)) {
-    std::fputs(early->text.c_str(), early->status == 0 ? stdout : stderr);
-    return early->status;
-  }
+  if (const auto* early = std::get_if<bellwether::node::EarlyExit>(&options))
+    return bellwether::settings::print_exit(*early);
   auto& parsed = std::get<bellwether::node::Options>(options);
   bellwether::storage::ScratchDirectory temporary;
-  if (const auto made = bellwether::node::use_temporary_data(parsed, temporary); !made) {
-    std::fprintf(stderr, "bellwether-node: %s\n", made.error().what.c_str());
-    return bellwether::node::exit_status::failed;
-  }
+  if (const auto made = bellwether::node::use_temporary_data(parsed, temporary); !made)
+    return refuse_to_start(made.error());
   return run(parsed);
 }

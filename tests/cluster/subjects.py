@@ -34,7 +34,7 @@ SUBJECTS = {
     "src/compaction": "compaction combinations",
     "src/ctl": f"{BACKUPS} clients ctl_failover group_repair jobs keys_as_text kafka_transactions locks log_tools "
                "manual packaging reading recover retention_settings revocation secret services spellings storage "
-               "typing_mistakes waits watch purge doctor beliefs published_ports logins_programs",
+               "typing_mistakes waits watch purge doctor beliefs published_ports logins_programs data_owner",
     "src/election": f"{FAILOVER} links",
     "src/json_input": "topic_copies keys_as_text console_calls",
     "src/library": "library examples start beliefs logins_programs",
@@ -50,9 +50,9 @@ SUBJECTS = {
     "src/producer": "clients files killing log_tools journal",
     "src/records": "batches_in_messages committed_reads compaction kafka kafka_clients",
     "src/replication": f"{FAILOVER} {STORE} {TOPICS} churn recover stopping levels",
-    "src/server": "manual dns grpc syslog",
+    "src/server": "manual dns grpc syslog data_owner journal",
     "src/service": SECURITY,
-    "src/settings": "settings typing_mistakes spellings packaging logins_programs",
+    "src/settings": "settings typing_mistakes spellings packaging logins_programs data_owner journal",
     "src/state": f"{STORE} {TOPICS} kafka_groups release",
     "src/storage": f"{DISKS} {BACKUPS} isolation",
     "src/tracing": "traces",
