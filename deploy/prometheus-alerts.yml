@@ -265,6 +265,13 @@ groups:
         annotations:
           summary: "Member {{ $labels.subject }} serves clients without a token, because of --allow-open"
           description: "bellwetherctl doctor gives the details and the remedy."
+      - alert: BellwetherUnusableFile
+        expr: bellwether:problem{kind="unusable-file"}
+        for: 5m
+        labels: {severity: warning, problem: unusable-file}
+        annotations:
+          summary: "Member {{ $labels.subject }} cannot use a file that its next start needs"
+          description: "bellwetherctl doctor gives the details and the remedy."
       - alert: BellwetherLoginFailing
         expr: bellwether:problem{kind="login-failing"}
         for: 5m

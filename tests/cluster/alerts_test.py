@@ -87,6 +87,7 @@ CASES = {
     "TooFewVoters": problem("too-few-voters"),
     "NoBackup": problem("no-backup"),
     "OpenAccess": problem("open-access"),
+    "UnusableFile": problem("unusable-file"),
     "LoginFailing": problem("login-failing"),
     "DifferingFlag": problem("differing-flag"),
     "ClockSkew": problem("clock-skew"),

@@ -122,6 +122,18 @@ void check_own_setup(NodeId self, const service::Vitals& vitals, Report& report)
   }
 }
 
+void check_own_files(NodeId self, const service::Vitals& vitals, Report& report) {
+  if (vitals.unusable_files.empty()) return;
+  std::string list;
+  for (const std::string& text : vitals.unusable_files) list.append(list.empty() ? "" : "; ").append(text);
+  report.add({.kind = Kind::unusable_file,
+              .summary = "member " + id_of(self) + " cannot use what its next start needs: " + list,
+              .advice =
+                  "The member still works with what it has loaded. Check each file on that machine before "
+                  "the member restarts; a correction is noticed within ten seconds.",
+              .member = self});
+}
+
 // Returns how the member's flags fall short of the topic's retention, or an empty text.
 std::string shortfall_of(const service::Vitals::Topic& topic, const service::NodeRetention& flags) {
   if (topic.is_compacted) return {};
@@ -163,6 +175,7 @@ void check_setup(const MemberFacts& facts, Report& report) {
   check_flags(facts, report);
   check_clocks(facts, report);
   check_own_setup(facts.status.id, facts.vitals, report);
+  check_own_files(facts.status.id, facts.vitals, report);
   for (const service::Vitals::Topic& topic : facts.vitals.topics) check_retention(facts, topic, report);
 }
 

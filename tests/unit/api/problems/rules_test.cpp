@@ -125,11 +125,12 @@ TEST_F(Rules, WhatOnlyTheMemberItselfKnowsIsListedByKind) {
   facts.status.bucket = BucketStatus{.problems = {"the bucket hangs; check it"}};
   facts.vitals.unused_bucket = "s3://acme";
   facts.vitals.open_access = "serves clients without TLS";
+  facts.vitals.unusable_files = {"--secret: it is gone", "--config: it is gone"};
   facts.vitals.near_limits = {{"topics", "900 of 1000; delete some"}};
   facts.vitals.expiries = {{"soon", "expires"}, {"past", "has expired", true}};
   EXPECT_EQ(found(),
             "split-cluster cluster, expiry past, damaged-files 1, backup-failing cluster, no-backup cluster, "
-            "open-access 1, limit-near topics, expiry soon");
+            "open-access 1, unusable-file 1, limit-near topics, expiry soon");
 }
 
 TEST_F(Rules, LI6AProviderMayFailForAMinuteAndTheFileNotAtAll) {
