@@ -22,6 +22,7 @@
 #include "node/report/log.hpp"
 #include "node/report/refusals.hpp"
 #include "node/report/story.hpp"
+#include "settings/data_owner.hpp"
 #include "storage/files/folder.hpp"
 #include "transport/address.hpp"
 #include "transport/coroutine.hpp"
@@ -558,7 +559,8 @@ void Program::fail(const std::string& why, int status) {
 }
 
 bool Program::did(const OwnData::Done& done) {
-  if (!done) fail(done.error().why, done.error().status);
+  if (!done)
+    fail(settings::with_permission_advice(done.error().why, options_.data_directory), done.error().status);
   return done.has_value();
 }
 
