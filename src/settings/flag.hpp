@@ -36,6 +36,8 @@ struct Flag {
   std::string older_name{};
   // The flag is too dangerous to be inherited from a variable or a configuration file.
   bool is_for_command_line_only = false;
+  // Is called for each value of a variable or a configuration file that a stronger source overrides.
+  std::function<void(const std::string& value, const std::string& place)> on_overridden{};
 };
 
 // A heading of --help, with the flags or commands that are listed below it.

@@ -52,6 +52,8 @@ void Sources::add_environment(const Environment& environment) {
     const bool is_set = environment.contains(name) && !trimmed(environment.at(name)).empty();
     if (!is_set && !flag.older_name.empty()) name = variable_of(flag.older_name);
     const auto variable = environment.find(name);
+    if (variable != environment.end() && !open[place_of(flag)] && flag.on_overridden)
+      flag.on_overridden(variable->second, name);
     if (variable == environment.end() || !has_variable(command_, flag) || !open[place_of(flag)]) continue;
     if (is_service_link(name, variable->second)) continue;
     if (!trimmed(variable->second).empty() || flag.is_never_empty)
@@ -87,6 +89,7 @@ Result<void> Sources::add_file() {
     const std::string value = line.value ? *line.value : is_switch(*flag) ? "true" : "";
     if (open[place_of(*flag)] && (!value.empty() || flag->is_never_empty))
       given_[place_of(*flag)].push_back({value, place});
+    if (!open[place_of(*flag)] && flag->on_overridden) flag->on_overridden(value, line.place);
   }
   return {};
 }

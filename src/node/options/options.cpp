@@ -9,6 +9,7 @@
 #include "base/version.hpp"
 #include "login/providers.hpp"
 #include "node/options/bucket_flags.hpp"
+#include "node/options/data_flag.hpp"
 #include "node/options/dev_variable.hpp"
 #include "node/options/list_readers.hpp"
 #include "protocol/limits.hpp"
@@ -38,7 +39,7 @@ struct Raw {
   std::optional<std::uint16_t> port;
   std::string bind;
   std::string advertise;
-  std::string data_dir;
+  DataFlag data;
   std::optional<std::uint64_t> retain_bytes;
   std::optional<std::uint64_t> replay_bytes;
   std::optional<nanoseconds> retain_age;
@@ -207,10 +208,7 @@ void define_access(std::vector<settings::Flag>& flags, Raw& raw) {
 }
 
 void define_membership(std::vector<settings::Flag>& flags, Raw& raw) {
-  flags.push_back({.names = "--data-dir",
-                   .value = "DIR",
-                   .help = "the data directory (default: ./bellwether-data/PORT)",
-                   .reader = settings::into_path(raw.data_dir)});
+  flags.push_back(raw.data.flag());
   flags.push_back({.names = "--retain-bytes",
                    .value = "SIZE",
                    .help = "keep this much of all topics together, such as 10G, and delete older segments of "
@@ -538,17 +536,13 @@ void derive_dns(Options& options) {
     options.dns_from.push_back(*transport::Network::read(network));
 }
 
-std::filesystem::path usual_data_directory(std::uint16_t port) {
-  return std::filesystem::path("bellwether-data") / std::to_string(port);
-}
-
 // Returns the port as it was given, which may be 0.
 std::uint16_t given_port(const Raw& raw) {
   if (raw.port || raw.bind.empty()) return raw.port.value_or(settings::usual_port);
   return checked_address("--bind", raw.bind, {"", settings::usual_port}).port;
 }
 
-Options derive(Raw raw) {
+Options derive(Raw raw, const settings::Environment& environment) {
   derive_dev(raw);
   derive_bound_address(raw);
   derive_own_address(raw);
@@ -570,9 +564,8 @@ Options derive(Raw raw) {
         "for them. Raise its limit: ulimit -l 2048, or LimitMEMLOCK=2M for a service");
   }
   options.log_json = raw.log_format == "json";
-  options.data_directory_is_given = !raw.data_dir.empty() || options.is_dev;
-  options.data_directory =
-      raw.data_dir.empty() ? usual_data_directory(options.port) : std::filesystem::path(raw.data_dir);
+  if (const auto applied = raw.data.apply(environment, options); !applied)
+    throw UsageError{applied.error().what};
   return options;
 }
 
@@ -590,7 +583,7 @@ std::variant<Options, EarlyExit> parse_options(const std::vector<std::string>& a
   const auto usual_data = usual_data_directory(given_port(raw));
   if (const auto applied = apply_dev_variable(environment, outcome.given, usual_data, raw.options); !applied)
     throw UsageError{applied.error().what};
-  return derive(std::move(raw));
+  return derive(std::move(raw), environment);
 } catch (const UsageError& error) {
   return EarlyExit{2, "bellwether-node: " + error.text + "; see --help\n"};
 }
