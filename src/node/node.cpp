@@ -341,6 +341,7 @@ void Node::learn_levels(NodeId peer, const Hello& hello) {
 }
 
 void Node::on_refused(NodeId peer, const ErrorAnswer& why) {
+  if (is_given_up_) return;
   const std::string text = why.message + (why.hint.empty() ? "" : "; " + why.hint);
   const bool is_member = engine_.replica().tail_state().members().has(peer);
   if (std::exchange(refusals_[peer], text) != text && is_member)

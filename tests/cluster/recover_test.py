@@ -267,7 +267,8 @@ class ThreeNodes(Recovering):
 
     def all_join(self, survivor):
         for node in self.nodes:
-            until(lambda: node.status()["former"] == [self.old] and self.cluster.is_voter(node), f"{node.name} has joined")
+            until(lambda: node.status().get("former") == [self.old] and self.cluster.is_voter(node),
+                  f"{node.name} has joined")
         self.cluster.wait_until_whole(3)
         self.assertEqual(MESSAGES, packets.tail(survivor.address))
 

@@ -62,6 +62,8 @@ void AddressClaims::examine(const Inquiry::Finding& caller, NodeId expected) {
 }
 
 void AddressClaims::on_claim(const Inquiry::Finding& claimant) {
+  // Until this node has copied the log, it cannot tell whether its cluster was recovered from the claimant's.
+  if (!may_claim(claimant.status) || events_.tail_state().cluster() != cluster_) return;
   const Successor other{claimant.status.cluster, {claimant.status.id, claimant.address}};
   if (note_ && must_give_way(*note_, events_.tail_state().members(), claimant.status, wall_clock_ms()))
     return give_way(other);

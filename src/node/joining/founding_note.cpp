@@ -30,6 +30,11 @@ Result<void> write_founding_note(const std::filesystem::path& directory, const F
   return storage::replace_text(folder, FoundingNote::file_name, text);
 }
 
+bool may_claim(const StatusAnswer& status) {
+  const auto self = std::ranges::find(status.members, status.id, &MemberStatus::id);
+  return self != status.members.end() && self->vote;
+}
+
 bool has_member_at(const StatusAnswer& status, const std::string& address) {
   return std::ranges::find(status.members, address, &MemberStatus::address) != status.members.end();
 }

@@ -33,6 +33,9 @@ std::optional<FoundingNote> read_founding_note(const std::filesystem::path& dire
                                                const std::string& cluster);
 Result<void> write_founding_note(const std::filesystem::path& directory, const FoundingNote& note);
 
+// Returns true if the status comes from a voter. A newcomer passes through the cluster's former members while it copies the
+// log, and dials their addresses. After a restore, those may belong to the running original.
+bool may_claim(const StatusAnswer& status);
 bool has_member_at(const StatusAnswer& status, const std::string& address);
 
 // Returns true if the founder, whose cluster has `members`, must stop for another cluster that claims its address.

@@ -27,6 +27,15 @@ class Founder : public testing::Test {
   StatusAnswer claimant;
 };
 
+TEST_F(Founder, HeedsNoNewcomerThatStillCopiesTheLog) {
+  claimant.id = NodeId{6};
+  EXPECT_FALSE(may_claim(claimant));
+  claimant.members.back().id = claimant.id;
+  EXPECT_FALSE(may_claim(claimant));
+  claimant.members.back().vote = true;
+  EXPECT_TRUE(may_claim(claimant));
+}
+
 TEST_F(Founder, GivesWayOnlyOnItsFirstDay) {
   EXPECT_TRUE(gives_way(0)) << "the clock was set back";
   EXPECT_TRUE(gives_way(2 * day_ms));
