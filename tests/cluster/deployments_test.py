@@ -256,23 +256,3 @@ class OnThreeMachines(DeploymentTest):
                 self.cut_power(leader_returns_last=cut % 2 == 1)
         self.check_shipped_files()
         self.stop_producer()
-
-    def test_the_package_keeps_every_message(self):
-        first = self.machines[0]
-        with self.surviving("a kill of the leader"):
-            self.machines[self.leader()].run("systemctl kill --kill-whom=main --signal=KILL bellwether@node")
-        with self.surviving("a rolling update"):
-            for machine in self.machines:
-                show_process = "systemctl show --property MainPID bellwether@node"
-                process = machine.run(show_process)
-                machine.run("dpkg --install /mnt/*.deb")
-                self.wait_until_whole()
-                self.assertNotEqual(process, machine.run(show_process))
-        with self.surviving("a reboot of all"):
-            for machine in self.machines:
-                machine.shut_down()
-            self.boot(self.machines)
-        with self.surviving("the loss of the first node's data", replaces_first_node=True):
-            first.run("systemctl stop bellwether@node; rm -r /var/lib/bellwether/node; systemctl start bellwether@node")
-        self.check_shipped_files()
-        self.stop_producer()

@@ -111,14 +111,11 @@ class Machine:
         processes.kill(self.qemu)
         processes.kill(self.connection)
 
-    def shut_down(self) -> None:
+    def reboot(self) -> None:
         # The connection may end before the command has returned.
         processes.start(self._ssh("systemctl start --no-block poweroff.target"), stdin=subprocess.DEVNULL)
         self.qemu.wait(TIMEOUT_S)
         processes.kill(self.connection)
-
-    def reboot(self) -> None:
-        self.shut_down()
         self.boot()
 
     def run(self, script: str, stdin: str = "") -> str:
