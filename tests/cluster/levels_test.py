@@ -18,7 +18,7 @@ class RememberedLevels(ClusterTest):
 
     def wait_until_noted(self, nodes):
         for node in nodes:
-            until(lambda: f"\n{self.absent.id} " in (node.data / "levels").read_text(), f"{node.name} has noted the level")
+            until(lambda: f"\n{self.absent.id} " in (node.data / "levels").read_text(), f"{node.name} has noted it")
 
     def restart_and_use_features(self, nodes):
         for node in nodes:
@@ -34,9 +34,9 @@ class RememberedLevels(ClusterTest):
         self.restart_and_use_features(self.others)
         identity = json.loads((self.absent.data / "identity.json").read_text())
         leader = self.cluster.wait_for_leader()
-        refusal = leader.ask({"type": "hello", "version": [1, 2], "cluster": identity["cluster"], "epoch": 0, "former": [],
+        refusal = leader.ask({"type": "hello", "version": [1, 2], "cluster": identity["cluster"], "epoch": 0,
                               "from": self.absent.id, "to": leader.id, "incarnation": 1, "address": self.absent.address,
-                              "priority": 0, "key": identity["key"]})
+                              "former": [], "priority": 0, "key": identity["key"]})
         self.assert_error("version", refusal)
         self.absent.start()
         self.cluster.wait_until_whole(3)
