@@ -137,7 +137,7 @@ class BucketBackup(BucketTest):
             node.start("--clusterip", node.address, "--bucket", url)
             self.assertIn(remedy, self.ctl("check", url, status=1, environment=variables))
             self.wait_for_problem(node, remedy[1:])
-            self.assertIn(remedy, node.said())
+            until(lambda: remedy in node.said(), "the log has the remedy")
         self.append(self.cluster.wait_until_serving(), "written without a bucket")
         credentials.write_text(json.dumps({"AccessKeyId": self.server.key_id, "SecretAccessKey": self.server.secret}))
         self.wait_for_backup(node)

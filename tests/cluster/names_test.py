@@ -65,10 +65,10 @@ class RememberedAddress(NamesTest):
         until(lambda: f"does not resolve; node 2 answers at {self.two.address}" in self.one.said(), "the log says so")
 
     def test_that_belongs_to_another_cluster_by_now_misleads_nobody(self):
+        self.know(one="127.0.0.1", two="")
         stranger = self.cluster.new_node(self.two.port)
         stranger.start("--makeMasterOnError", "--clusterip", stranger.address)
         until(lambda: stranger.status()["leader"], "another cluster runs at the address")
-        self.know(one="127.0.0.1", two="")
         self.one.start("--advertise", "one", "--clusterip", f"two:{self.two.port}")
         until(lambda: "is a member of another cluster" in stranger.said(), "the stranger has refused the hello")
         self.assertIsNone(self.one.status()["leader"])
