@@ -85,6 +85,7 @@ Program::Program(Options options, MakeLanguages make_languages, EnvironmentLooku
 Program::~Program() = default;
 
 int Program::run() {
+  start_step.begin();
   pool_receive_buffers();
   if (did(data_.open()) && listen()) {
     watch_signals();
