@@ -99,6 +99,8 @@ Credentials::Credentials(std::map<access::Mark, std::string> tokens,
         auto* ssl =
             static_cast<SSL*>(X509_STORE_CTX_get_ex_data(chain, SSL_get_ex_data_X509_STORE_CTX_idx()));
         auto* session = static_cast<TlsSession*>(SSL_get_app_data(ssl));
+        // Parsing the certificates and verifying them take milliseconds each, so other work runs in between.
+        if (!std::exchange(session->has_paused_to_verify, true)) return SSL_set_retry_verify(ssl) ? 1 : 0;
         return static_cast<const Credentials*>(self)->recognise(*session, *chain) ? 1 : 0;
       },
       this);

@@ -137,6 +137,8 @@ TlsSession::Step TlsSession::result_of(int status) {
   switch (SSL_get_error(ssl_.get(), status)) {
     case SSL_ERROR_WANT_READ:
       return {0, Wait::input};
+    // The socket is writable when a handshake pauses, so the handshake continues in the event loop's next turn.
+    case SSL_ERROR_WANT_RETRY_VERIFY:
     case SSL_ERROR_WANT_WRITE:
       return {0, Wait::output};
     case SSL_ERROR_ZERO_RETURN:

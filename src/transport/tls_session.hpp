@@ -69,6 +69,7 @@ class TlsSession {
 
   // The authority that a node has shown, or that this node has shown to whoever dialled.
   access::Mark authority{};
+  bool has_paused_to_verify = false;
   std::string problem;  // why the handshake failed, in words; empty if nothing is known
 
  private:
