@@ -40,6 +40,26 @@ class LostVolume(ClusterTest):
         self.start_others()
         self.is_a_member_again()
 
+    def test_two_empty_nodes_of_five_stop_serving_beside_the_majority(self):
+        first, second, *others = self.cluster.start(5)
+        self.append(self.cluster.wait_until_whole(5), "old")
+        for node in self.cluster.nodes:
+            node.kill()
+        for node in (first, second):
+            node.data.rename(node.directory / "unmounted")
+            node.start()
+        self.cluster.wait_until_whole(2)
+        for node in others:
+            node.start()
+        self.assertEqual(6, first.wait_for_exit())
+        until(lambda: second.leader_id() is None, "the second node has no majority")
+        second.kill()
+        second.data.rename(second.directory / "empty")
+        for node in (first, second):
+            node.start("--clusterip", others[0].address, "--rejoin")
+            until(lambda: packets.tail(node.address) == [b"old"] and self.cluster.is_voter(node), "it has joined")
+        self.cluster.wait_until_whole(5)
+
     def test_a_used_founder_stops_until_it_is_told_to_rejoin(self):
         self.lose_it()
         first = self.first
