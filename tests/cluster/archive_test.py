@@ -80,6 +80,28 @@ class Archive(ClusterTest):
             self.assert_kept(node)
             until(lambda: "packed is repaired" in node.said(), f"{node.name} reports the repair")
 
+    def test_lost_files_are_replaced_before_anybody_reads_them(self) -> None:
+        # Both followers once lost their archives unnoticed, and the messages went with the leader.
+        self.cluster.start(3)
+        leader = self.cluster.wait_until_whole(3)
+        call(leader, "PUT", "logs/metrics", '{"retain_ms": 1000}')
+        self.fill(leader, 80)
+        until(lambda: min(map(oldest_segment, self.cluster.nodes)) > 1, "the first segment is gone")
+        emptied, truncated = followers = [node for node in self.cluster.nodes if node is not leader]
+        for path in files(emptied, "packed") + files(emptied, "manifest") + files(emptied, "checkpoint"):
+            path.unlink()
+        os.truncate(files(truncated, "packed")[0], 10)
+        until(lambda: all("packed is repaired" in node.said() for node in followers), "the archives are repaired")
+        until(lambda: files(emptied, "checkpoint") and len(files(emptied, "packed")) > 1, "there is a new base")
+        self.assertIn(".checkpoint was deleted", emptied.said())
+        self.assertEqual(2, len(files(emptied, "manifest")))
+        leader.kill()
+        emptied.kill()
+        emptied.start()
+        self.cluster.wait_until_serving()
+        for node in followers:
+            self.assert_kept(node)
+
     def test_retention_bytes_keeps_at_least_that_much_and_a_deleted_topic_leaves_the_archive(self) -> None:
         [node] = self.cluster.start(1)
         configure(node, "metrics", {"retention.bytes": str(20 * MIB)})

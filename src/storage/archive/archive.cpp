@@ -127,6 +127,37 @@ void Archive::remove_unlisted() {
   }
 }
 
+// Any other error, such as a lack of file descriptors, is no proof that a file is gone.
+bool Archive::find_lost_files() {
+  constexpr std::size_t files_at_once_max = 256;
+  const ManifestPtr current = manifest();
+  if (!current) return false;
+  bool has_found = false;
+  for (std::size_t left = std::min(current->files.size(), files_at_once_max); left > 0; --left) {
+    const PackedFile& file = current->files[checked_files_++ % current->files.size()];
+    const auto disk = folder_.open(packed_name(file.id));
+    if (disk ? (*disk)->size() >= file.bytes : disk.error().code != std::errc::no_such_file_or_directory)
+      continue;
+    on_damage(file.id, folder_.name() + "/" + packed_name(file.id) +
+                           (disk ? " was truncated" : " was deleted or moved"));
+    has_found = true;
+  }
+  return has_found;
+}
+
+std::optional<std::string> Archive::find_lost_copy() {
+  if (!manifest() || !are_copies_equal_) return std::nullopt;
+  for (const unsigned copy : {0U, 1U}) {
+    const auto disk = folder_.open(manifest_name(copy));
+    if (disk || disk.error().code != std::errc::no_such_file_or_directory) continue;
+    // The remaining copy must not be overwritten first.
+    next_copy_ = copy;
+    are_copies_equal_ = false;
+    return manifest_name(copy);
+  }
+  return std::nullopt;
+}
+
 void Archive::on_damage(std::uint64_t file_id, const std::string& what) {
   const std::scoped_lock lock(mutex_);
   if (std::ranges::count(manifest_->files, file_id, &PackedFile::id) > 0) damage_.emplace(file_id, what);

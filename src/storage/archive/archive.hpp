@@ -1,12 +1,13 @@
 // storage/archive/archive.hpp: a log's current manifest, and its two copies on the disk. They are overwritten
 // in turn, so one of them is always whole and a full disk can still delete files (docs/internals/retention.md, RT6).
-// Threads: commit() and the file ids by one thread, the others by any.
+// Threads: commit(), the searches for lost files and the file ids by one thread, the others by any.
 #pragma once
 
 #include <atomic>
 #include <map>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 
 #include "storage/archive/manifest.hpp"
@@ -35,6 +36,11 @@ class Archive {
   // Requires equal copies, and that no new file waits for its commit.
   void remove_unlisted();
 
+  // Checks the next few files, and reports those that are missing or truncated as damaged. Returns true if it found any.
+  bool find_lost_files();
+  // Returns the name of a missing copy of the manifest, or nullopt. The copies then count as different.
+  std::optional<std::string> find_lost_copy();
+
   // Readers report what is wrong with a file, and the cleaner repairs it (RT7).
   void on_damage(std::uint64_t file_id, const std::string& what);
   std::map<std::uint64_t, std::string> damage() const;
@@ -54,6 +60,7 @@ class Archive {
   unsigned next_copy_ = 0;
   std::uint64_t last_serial_ = 0;
   std::uint64_t last_file_id_ = 0;
+  std::size_t checked_files_ = 0;
   std::atomic<bool> are_copies_equal_ = true;
   std::atomic<Index> damaged_entry_ = 0;
 

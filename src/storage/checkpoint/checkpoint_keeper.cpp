@@ -244,6 +244,27 @@ void CheckpointKeeper::on_broken(Index index) {
   if (!has_later_one && !waiting_ && being_written_ == 0) due_ = index;
 }
 
+std::vector<Index> CheckpointKeeper::find_lost() {
+  auto names = folder_.list();
+  if (!names) return {};
+  std::ranges::sort(*names);
+  std::vector<Index> lost;
+  for (const Index index : all()) {
+    if (std::ranges::binary_search(*names, checkpoint_name(index))) continue;
+    // The background may have written or removed the checkpoint since the listing.
+    const std::scoped_lock files(files_);
+    const auto disk = folder_.open(checkpoint_name(index));
+    if (disk || disk.error().code != std::errc::no_such_file_or_directory) continue;
+    const std::scoped_lock lock(mutex_);
+    if (std::erase(all_, index) > 0) lost.push_back(index);
+  }
+  const std::scoped_lock lock(mutex_);
+  if (!lost.empty()) newest_lost_ = std::max(newest_lost_, lost.back());
+  if (newest_lost_ > (all_.empty() ? 0 : all_.back()) && !waiting_ && being_written_ == 0)
+    due_ = std::min(due_.load(), newest_lost_);
+  return lost;
+}
+
 bool CheckpointKeeper::is_base_broken() const {
   const std::scoped_lock lock(mutex_);
   return broken_ > 0 && broken_ == latest_base_;

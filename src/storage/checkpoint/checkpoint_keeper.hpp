@@ -67,6 +67,8 @@ class CheckpointKeeper {
   // checkpoint is written anew.
   void on_broken(Index index);
   bool is_base_broken() const;
+  // Forgets and returns the checkpoints whose files are gone. A new one is due until the newest one has been replaced.
+  std::vector<Index> find_lost();
 
  private:
   struct Waiting {
@@ -107,6 +109,7 @@ class CheckpointKeeper {
   Index broken_ = 0;       // see on_broken()
   int being_written_ = 0;  // one that failed counts for some time more
   Index newest_ = 0;
+  Index newest_lost_ = 0;
   std::uint64_t newest_bytes_ = 0;
   Index made_base_ = 0;  // by this process, so it need not be read to know that it is whole
 };

@@ -13,6 +13,7 @@ namespace bellwether::storage {
 namespace {
 
 constexpr std::uint64_t borrow_every_ms = 5'000;
+constexpr std::uint64_t files_checked_every_ms = 5'000;
 // The core has so long to fetch a damaged entry whole, which is much cheaper than packing up to it.
 constexpr std::uint64_t entry_repair_ms = 30'000;
 // Beside appends, mostly dead segments wait so long for others to be packed with.
@@ -57,6 +58,7 @@ void Cleaner::on_view(CleanerView view) {
   }
   if (view.settled != view_.settled || view.sender != view_.sender) sender_damage_ = {};
   view_ = std::move(view);
+  find_lost_files();
   measure_space();
   choose_table();
   borrow_table();
@@ -64,6 +66,31 @@ void Cleaner::on_view(CleanerView view) {
   if (const auto stored = archive_.manifest();
       stored && archive_.are_copies_equal() && view_.awaited > 0 && view_.awaited <= stored->end)
     events_.on_progress(stored->end);
+}
+
+// Old files are rarely read, so their loss would otherwise show only when the other copies may be gone, too (RT7).
+void Cleaner::find_lost_files() {
+  if (view_.now_ms < next_file_check_ms_) return;
+  next_file_check_ms_ = view_.now_ms + files_checked_every_ms;
+  const auto warn = [this](const std::string& name) {
+    events_.on_warning(files_.folder().name() + "/" + name +
+                       " was deleted or moved; keep other programs from removing this node's files");
+  };
+  if (archive_.find_lost_files()) needs_sweep_ = true;
+  if (const auto name = archive_.find_lost_copy()) warn(*name);
+  CheckpointKeeper& checkpoints = files_.checkpoints();
+  for (const Index index : checkpoints.find_lost()) warn(checkpoint_name(index));
+  // Reads would fail if the base passed the archive's end (RT4), so the archive is extended first.
+  const Index successor = successor_of_lost_base();
+  if (successor > 0 && successor <= manifest()->end) checkpoints.on_broken(files_.map().base().index);
+}
+
+// Returns the checkpoint that can replace the base's missing one, or 0.
+Index Cleaner::successor_of_lost_base() const {
+  const Index base = files_.map().base().index;
+  if (base == 0 || std::ranges::binary_search(files_.checkpoints().all(), base)) return 0;
+  const std::vector<Index> later = checkpoints_upto(view_.settled);
+  return later.empty() ? 0 : later.front();
 }
 
 void Cleaner::measure_space() {
@@ -374,6 +401,7 @@ bool Cleaner::begin_extension(const CleaningRules& rules, Pace pace) {
   if (plan.next_base > 0 && !files_.checkpoints().hold(plan.next_base)) return false;
   Index to = plan.to;
   if (to <= current->end) to = end_past_damage();
+  if (to <= current->end && !is_low_on_space_) to = successor_of_lost_base();
   if (to <= current->end) return false;
   packs_by_ms_.reset();
   job_ids_ = {archive_end};

@@ -49,6 +49,8 @@ class Cleaner {
 
   bool is_urgent() const { return is_low_on_space_ || view_.awaited > 0; }
   ManifestPtr manifest() const;
+  void find_lost_files();
+  Index successor_of_lost_base() const;
   void borrow_table();
   void choose_table();
   DiskLayout survey();
@@ -109,6 +111,7 @@ class Cleaner {
   bool needs_sweep_ = true;
   std::uint64_t next_sweep_ms_ = 0;
   std::uint64_t next_borrow_ms_ = 0;
+  std::uint64_t next_file_check_ms_ = 0;
   // The segments that could be packed wait for more until then.
   std::optional<std::uint64_t> packs_by_ms_;
   // The awaited snapshot's sender has this cut.

@@ -50,6 +50,18 @@ class CheckpointKeeperTest : public testing::Test {
   replication::StableState state;
 };
 
+TEST_F(CheckpointKeeperTest, ANewOneIsDueWhenTheNewestOneIsDeleted) {
+  write_checkpoint_at(20);
+  write_checkpoint_at(30);
+  EXPECT_TRUE(keeper.find_lost().empty());
+  ASSERT_TRUE(folder->remove(checkpoint_name(30)));
+  EXPECT_EQ(keeper.find_lost(), std::vector<Index>{30});
+  EXPECT_EQ(keeper.due(), 30U);
+  write_checkpoint_at(31);
+  EXPECT_TRUE(keeper.find_lost().empty());
+  EXPECT_EQ(keeper.due(), LogStore::no_checkpoint_due);
+}
+
 // The disk was full when the checkpoint of a new base was to be written anew. When the next base came, the checkpoint of
 // the one that the log still went by was removed. A crash before the next base was durable then moved the base forward.
 TEST_F(CheckpointKeeperTest, TheBaseKeepsItsCheckpointUntilTheNextOneIsDurable) {
