@@ -83,6 +83,11 @@ class Host:
         spared = ["ip", "saddr", "!=", but_from.ip] if but_from else []
         self.run("nft", "add", "rule", "inet", "faults", "loss", *spared, "numgen", "random", "mod", 100, "<", percent, "drop")
 
+    def drop_large_packets(self) -> None:
+        """Drops the full-sized packets between this host and the other hosts, as a tunnel with a wrong MTU does."""
+        rules = "".join(f"ip {end} {self.ip} ip length > 1420 drop; " for end in ("saddr", "daddr"))
+        _run("nft", f"table bridge mtu {{ chain hosts {{ type filter hook forward priority 0; {rules} }}; }}")
+
     def limit_uplink(self, mbit: int) -> None:
         """Limits all that this host sends. The link's queue holds 30 ms."""
         self.run("tc", "qdisc", "add", "dev", "eth0", "root", "handle", "1:", "htb", "default", 1)
