@@ -117,12 +117,20 @@ groups:
           summary: "{{ $labels.instance }} evicts {{ $labels.limit }} to stay within the limit"
           description: "The node's log names them. Look for an application that leaks them."
       - alert: BellwetherSlowDisk
-        expr: histogram_quantile(0.99, rate(bellwether_log_sync_seconds_bucket[5m])) > 0.05
+        expr: >
+          histogram_quantile(0.99, rate(bellwether_log_sync_seconds_bucket[5m])) > 0.05
+          unless on (job, instance) (bellwether:member and on (job, subject) bellwether:silenced{kind="disk-slow"})
         for: 5m
-        labels: {severity: warning}
+        labels: {severity: warning, problem: disk-slow}
         annotations:
           summary: "{{ $labels.instance }} needs {{ $value | humanizeDuration }} to make a write durable"
           description: "If a majority of the disks is this slow, every write waits that long."
+      - alert: BellwetherMemberFlapping
+        expr: bellwether:problem{kind="member-flapping"}
+        labels: {severity: warning, problem: member-flapping}
+        annotations:
+          summary: "Member {{ $labels.subject }} fails again and again"
+          description: "Check its network, and whether its process crashes or is paused."
       - alert: BellwetherMemberBehind
         expr: bellwether:problem{kind="member-behind"}
         for: 5m

@@ -219,7 +219,9 @@ void Dispatcher::take(const Asker& asker, const RunRequest& request) {
       request.sequence == 1 && asker.connection && asker.connection->standing().grant;
   if (is_new_of_token && !may_begin_caller())
     return answer(asker, Packet(explain({ErrorCode::busy, nobody, {}, {}}, engine_.replica())));
-  engine_.run(asker, request);
+  if (engine_.may_run(request)) return void(engine_.run(asker, request));
+  asker.connection->pause_input(request.commands.size());
+  engine_.run_later(asker, request, [connection = asker.connection](auto) { connection->resume_input(); });
 }
 
 // The request outlives its connection, so a client cannot avoid the audit line by disconnecting.

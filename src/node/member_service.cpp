@@ -101,6 +101,7 @@ service::Vitals MemberService::vitals() {
                           status_.is_cut_off(id),
                           status_.links != nullptr && status_.links->cannot_connect_to(id),
                           status_.links != nullptr && status_.links->is_not_dialled_by(id)};
+    vitals.members[id].recent_failures = engine_.replica().recent_failures_of(id);
   }
   // Adding up a topic's size visits all its partitions, and only the advice about a filling disk needs the sizes.
   const bool needs_sizes = std::ranges::any_of(vitals.members, [this](const auto& member) {

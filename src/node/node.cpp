@@ -137,6 +137,8 @@ Node::Node(asio::io_context& io, const Options& options, storage::DataDirectory&
   service_.complete_vitals_by([this](service::Vitals& vitals) {
     setup_.add_to(vitals);
     vitals.other_cluster_at = other_clusters_.found_at();
+    vitals.consumers_limited_for = uplink_.limited_for();
+    vitals.slow_sync = metrics_.slow_syncs().usual_if_slow(SlowSyncs::Clock::now());
   });
   follow_configuration();
   engine_.step()->on_remembered_levels(levels_.all());
@@ -206,6 +208,7 @@ Peers::Events Node::peer_events() {
     link_watch_.links().on_down(peer);
     engine_.step()->on_link_down(peer);
   };
+  events.on_stuck = [this](NodeId peer, bool is_stuck) { engine_.step()->on_link_stuck(peer, is_stuck); };
   events.on_refused = [this](NodeId peer, const ErrorAnswer& why) { on_refused(peer, why); };
   return events;
 }
@@ -216,14 +219,12 @@ Dispatcher::Events Node::dispatcher_events() {
   events.on_hello_of_other_cluster = [this](const Hello& hello, bool is_authenticated) {
     claims_.on_hello_of_other_cluster(hello, is_authenticated);
   };
-  events.on_accept = [this](const Accept& accept) {
-    catch_up_.hear(accept.decided);
-    member_states_.on_accept(accept);
-  };
+  events.on_accept = [this](const Accept& accept) { member_states_.on_accept(accept); };
   events.on_heartbeat = [this](NodeId from, const HeartbeatRequest& heartbeat) {
     member_states_.on_heartbeat(from, heartbeat);
     setup_.on_heartbeat(from, heartbeat.report);
     link_watch_.links().on_heartbeat(from, peers_.is_stalled(from), OneWayLinks::Clock::now());
+    if (heartbeat.stops) engine_.step()->on_stopped(from);
     engine_.step()->on_scarce_space(from, heartbeat.report.is_space_scarce);
     engine_.step()->on_scarce_space(own_.id, service_.own_report().is_space_scarce);
   };
@@ -282,7 +283,7 @@ void Node::on_step() {
   service_.on_step();
   compactor_.on_step();
   notices_.on_step(engine_.replica());
-  catch_up_.on_step(engine_.replica(), engine_.store());
+  catch_up_.on_step(engine_.replica(), engine_.store(), member_states_);
   metrics_.on_step(engine_.replica().leader());
   const bool has_leader = engine_.replica().leader().has_value();
   had_leader_ = had_leader_ || has_leader;
@@ -316,6 +317,7 @@ void Node::tell_metrics(metrics::Exposition& exposition) {
   add_member(exposition, service_.standing(), holdings);
   exposition.gauges("bellwether_member_info", "1, with the ids of this member and of its cluster.",
                     {{{{"member", std::to_string(number(own_.id))}, {"cluster_id", own_.cluster}}, 1}});
+  add_limited_clients(exposition, engine_.paced_by(), uplink_.limited_for());
   service_.tell_capacity(exposition);
   add_store(exposition, replica.store(), service_.store_watches());
   add_transactions(exposition, replica.decided_state().transactions());

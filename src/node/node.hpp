@@ -113,10 +113,10 @@ class Node {
   std::unique_ptr<Printer> printer_;  // none: quiet
   Notices notices_;
   SetupWatch setup_;
-  Uplink uplink_{io_};
   Peers peers_;
   Inbound inbound_;
   Engine engine_;
+  Uplink uplink_{io_, own_.id, engine_.replica(), peers_};
   Repairs repairs_;
   Compactor compactor_;
   CatchUp catch_up_;

@@ -37,6 +37,7 @@ class AppendWindow {
     pacing_.on_messages(bytes);
     last_batch_ = replica.last() + (replica.has_open_batch() ? 1 : 0);
   }
+  void on_large_commands(std::uint64_t bytes) { pacing_.on_large_commands(bytes); }
   // The runtime calls this function before it takes the replica's output. It may append a probe.
   void follow(Replica& replica, Ticks now);
   const ProducerPacing& pacing() const { return pacing_; }

@@ -98,6 +98,17 @@ void Core::count_silence() {
   replacements.end_round(config(), silent_rounds);
 }
 
+// A node that hears no majority cannot tell who has failed (H4).
+void Core::count_failures() {
+  std::erase_if(stability, [this](const auto& item) { return !config().has(item.first); });
+  const bool hears_majority = answering_voters().size() >= config().majority();
+  for (const auto& [id, silent] : silent_rounds) {
+    if (bully.has_answered(id)) stability[id].on_healthy(round_heartbeats);
+    if (silent < Stability::failure_heartbeats_min) continue;
+    hears_majority ? stability[id].on_failure() : stability[id].excuse_outage();
+  }
+}
+
 // A member of an older release counts as agreeing with this one. One that misses a round counts with its last
 // clock, or a single fast clock would then date the leader's entries.
 void Core::agree_on_time() {

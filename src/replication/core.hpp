@@ -24,6 +24,7 @@
 #include "replication/replacements.hpp"
 #include "replication/room.hpp"
 #include "replication/snapshot_assembly.hpp"
+#include "replication/stability.hpp"
 #include "replication/waiters.hpp"
 
 namespace bellwether::replication {
@@ -55,6 +56,9 @@ struct Core {
   std::uint64_t round_heartbeats = 1;
   // For so many heartbeats each other member has been silent. Only whole rounds count.
   std::map<NodeId, std::uint64_t> silent_rounds;
+  std::map<NodeId, Stability> stability;
+  // The bytes that this node sends to these members do not arrive at the moment (E21).
+  std::set<NodeId> stuck_links;
   Replacements replacements{options.self, is_voter()};
   // Parts of a large message have arrived from these members in the running round (M5).
   std::set<NodeId> receiving_from;
@@ -91,6 +95,7 @@ struct Core {
   bool is_round_too_short() const;
   bool reaches_majority(NodeId member) const;  // as far as it is known
   void count_silence();                        // at the end of a round
+  void count_failures();
   // Is called once in a heartbeat. Tells the operator when the disk stalls, and how long that took when it goes on.
   void follow_disk();
   bool disk_stalled() const { return journal.stalled_rounds() >= stalled_after_rounds; }

@@ -8,6 +8,7 @@ namespace bellwether::replication {
 namespace {
 
 constexpr std::uint64_t preferred_rounds_min = 3;  // H3
+constexpr std::uint64_t blocked_rounds_max = 10;
 
 }  // namespace
 
@@ -149,6 +150,26 @@ bool HandOver::could_lead_now(NodeId voter) const {
   return reply->second.quorum_connected && has_room && replicator_.has_caught_up(voter);
 }
 
+// A new connection works until its first large packet, so a few good rounds must not end the count. The leader stays
+// if the others are no majority without it, because its successor would need the same links. Unstable voters do not
+// count, or the leadership would keep rotating in a network that is bad for all.
+bool HandOver::count_blocked_round() {
+  std::size_t electors = 0;
+  std::size_t reached = 1;
+  for (const NodeId voter : core_.config().voters()) {
+    if (voter == core_.options.self || !core_.answers(voter)) continue;
+    if (core_.reaches_majority(voter) && core_.stability[voter].is_stable()) ++electors;
+    if (!core_.stuck_links.contains(voter)) ++reached;
+  }
+  const std::size_t majority = core_.config().majority();
+  if (reached < majority && electors >= majority && core_.log.decided() < core_.log.last()) {
+    blockage_ += 2;
+  } else if (blockage_ > 0) {
+    --blockage_;
+  }
+  return blockage_ >= 2 * blocked_rounds_max;
+}
+
 // H3. A voter of higher priority gets the leadership back once it could have led for a few rounds in a row.
 NodeId HandOver::successor_for_priority() {
   if (is_under_way() || !core_.bully.is_happy() || core_.log.decided() < start_) return nobody;
@@ -157,7 +178,7 @@ NodeId HandOver::successor_for_priority() {
     if (reply == core_.bully.replies().end()) continue;  // a silent round does not count
     if (reply->second.priority <= core_.options.priority || !could_lead_now(voter)) {
       rounds_preferred_.erase(voter);
-    } else if (++rounds_preferred_[voter] >= preferred_rounds_min) {
+    } else if (++rounds_preferred_[voter] >= preferred_rounds_min && core_.stability[voter].is_stable()) {
       // If this change fails, the leader leads for a while before it tries again.
       rounds_preferred_.erase(voter);
       return voter;

@@ -46,6 +46,8 @@ class HandOver {
   NodeId successor_for_disk();      // the own disk is slow
   NodeId successor_for_room();      // the own disk is full
   NodeId successor_for_priority();  // a preferred voter is back
+  // Counts the round if stuck links keep the entries from a majority. Returns true if that has lasted too long (E21).
+  bool count_blocked_round();
 
  private:
   void give_up();
@@ -64,6 +66,8 @@ class HandOver {
   Ticks began_ = 0;
   std::vector<RequestId> waiters_;
 
+  // A blocked round adds two, and any other round takes one away.
+  std::uint64_t blockage_ = 0;
   Index durable_at_round_ = 0;
   // The rounds in a row in which the other disks decided something and the own disk finished nothing.
   std::uint64_t rounds_without_disk_ = 0;

@@ -65,7 +65,7 @@ void Leader::try_decide() {
   const std::size_t first_decided = core_.output.decided.size();
   core_.advance(upto);
   tell_removed(first_decided);
-  replicator_.tell_decided_soon();
+  replicator_.on_decided();
 }
 
 void Leader::tell_removed(std::size_t first_decided) {  // X4

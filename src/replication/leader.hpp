@@ -57,6 +57,8 @@ class Leader {
   void do_postponed();
   // Returns true if this node has to raise its ballot to win a member back (E14).
   bool end_round();
+  // Is called once in a round. Returns true if this node has to give up the leadership (E21).
+  bool cannot_replicate() { return hand_over_.count_blocked_round(); }
   // Is called once in a heartbeat, since a round may last many.
   void refuse_late_waiters();
 
@@ -105,6 +107,7 @@ class Leader {
     return batch_.bytes() + (commands_.is_empty() ? 0 : commands_.bytes());
   }
   const Progress* progress(NodeId member) const { return replicator_.progress(member); }
+  Backlog backlog(NodeId member) const { return replicator_.backlog(member); }
 
  private:
   // A request to remove a member, which waits until the remaining voters have echoed `read_round`.

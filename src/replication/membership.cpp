@@ -152,7 +152,7 @@ bool Membership::is_due_a_vote(NodeId id, const state::Member& member) const {
 
 bool Membership::is_ready_to_vote(NodeId id, const state::Member& member) const {
   if (member.votes || member.stays_learner) return false;
-  return core_.bully.has_answered(id) && replicator_.has_caught_up(id) && replicator_.match(id) >= start_;
+  return core_.bully.has_answered(id) && replicator_.keeps_up(id) && replicator_.match(id) >= start_;
 }
 
 std::optional<Change> Membership::eviction(NodeId member) const {

@@ -31,6 +31,8 @@ struct Options {
   Ticks demote_after = 30'000;
   // A node that lacks more bytes than this is not in sync, and stands for election only if no other does (E4).
   std::uint64_t in_sync_bytes = limits::mib;
+  // A committed entry may take this time beyond a round trip to reach a member. The other times of L14 are multiples of it.
+  Ticks lag_tolerance = 160;
   std::size_t chunk_entries_max = 1'024;
   std::size_t chunk_bytes_max = limits::chunk_bytes;
   // So few bytes delay nothing even on a slow link. A promise carries no more (C2), and a read round overtakes more (M6).

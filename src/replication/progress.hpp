@@ -7,6 +7,7 @@
 #include <optional>
 
 #include "protocol/ids.hpp"
+#include "replication/copy_rate.hpp"
 #include "replication/snapshot.hpp"
 
 namespace bellwether::replication {
@@ -38,7 +39,7 @@ struct Progress {
     snapshot
   };
 
-  explicit Progress(Index start) : next(start), next_at_start(start) {}
+  explicit Progress(Index start) : missed(start - 1), next(start), next_at_start(start) {}
 
   State state = State::probe;
 
@@ -51,6 +52,11 @@ struct Progress {
   // The member has sent a mismatch that contradicts `reported`. Either the mismatch was overtaken by later answers,
   // or the member has lost entries (S6). The leader finds out at the end of the round.
   bool is_doubtful = false;
+
+  CopyRate copy_rate;
+  // The entries up to this one were appended before the member joined or returned.
+  Index missed;
+  std::optional<Ticks> returned_at;
 
   // The next entry to send.
   Index next;

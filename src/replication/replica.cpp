@@ -83,6 +83,16 @@ void Replica::on_link_down(NodeId peer) {
   }
 }
 
+void Replica::on_link_stuck(NodeId peer, bool is_stuck) {
+  if (is_stuck) {
+    impl_->core.stuck_links.insert(peer);
+  } else {
+    impl_->core.stuck_links.erase(peer);
+  }
+}
+
+void Replica::on_stopped(NodeId peer) { impl_->core.stability[peer].excuse_outage(); }
+
 void Replica::on_damaged(Index first, Index last) {
   if (impl_->takes_part() && !impl_->doubt) impl_->repair.on_damaged(first, last);
 }
@@ -347,6 +357,15 @@ PeerView Replica::peer(NodeId id) const {
   const Progress* progress = impl_->leader ? impl_->leader->progress(id) : nullptr;
   if (progress != nullptr) view.lag = last() - std::min(progress->match, last());
   return view;
+}
+
+Backlog Replica::backlog_of(NodeId id) const {
+  return impl_->leader ? impl_->leader->backlog(id) : Backlog();
+}
+
+std::uint64_t Replica::recent_failures_of(NodeId id) const {
+  const auto& members = impl_->core.stability;
+  return members.contains(id) ? members.at(id).recent_failures() : 0;
 }
 
 std::vector<NodeId> Replica::answering_voters() const { return impl_->core.answering_voters(); }

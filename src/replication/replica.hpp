@@ -17,6 +17,7 @@
 #include "protocol/messages.hpp"
 #include "protocol/packets.hpp"
 #include "replication/append_terms.hpp"
+#include "replication/backlog.hpp"
 #include "replication/options.hpp"
 #include "replication/output.hpp"
 #include "replication/room.hpp"
@@ -58,6 +59,10 @@ class Replica {
   // Returns nullopt if that member's level is neither announced nor remembered.
   std::optional<std::uint32_t> level_of(NodeId peer) const;
   void on_link_down(NodeId peer);  // only after an immediate reconnect failed (E15)
+  // Tells whether the bytes that are sent to this member fail to arrive. A link that is only slow is not stuck (E21).
+  void on_link_stuck(NodeId peer, bool is_stuck);
+  // The member has stopped in order, so its silence is no failure (H4).
+  void on_stopped(NodeId peer);
   void on_durable(RecordNumber upto);
   // S5: how much room there is for what would be written next. Safe to repeat at every step.
   void on_room(Room room);
@@ -173,6 +178,10 @@ class Replica {
   const TopicDefaults& topic_defaults() const;
   const state::Tables& tail_state() const;  // its members are the configuration in force
   PeerView peer(NodeId id) const;
+  // Returns an empty backlog unless this node leads.
+  Backlog backlog_of(NodeId id) const;
+  // Returns how often the member has failed in a row, or 0 if it has been stable since (H4).
+  std::uint64_t recent_failures_of(NodeId id) const;
   std::vector<NodeId> answering_voters() const;  // in the last whole round, this node included if it votes
   // Returns the other nodes that answer heartbeats. Without a log, these are the members named at the join.
   std::vector<NodeId> answering_peers() const;

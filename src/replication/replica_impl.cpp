@@ -9,6 +9,7 @@ namespace {
 
 // That another node's turn takes: it notices that nobody leads, gives way for two rounds, and tries.
 constexpr std::uint64_t turn_rounds = 4;
+constexpr std::uint64_t abstention_rounds = 10;
 
 }  // namespace
 
@@ -75,10 +76,13 @@ void Replica::Impl::end_round() {
   core.bully.learn_leader();
   if (core.role == Role::candidate && !core.bully.owns_leader()) step_down();
   core.count_silence();
+  core.count_failures();
   core.agree_on_time();
   archive_wait.end_round();
   if (candidate) candidate->count_round();
   if (rounds_to_stand_back > 0) --rounds_to_stand_back;
+  if (rounds_to_abstain > 0) --rounds_to_abstain;
+  if (leader && leader->cannot_replicate()) give_up_leadership();
   const bool raises = core.bully.close_round(
       {.voters = core.config().voters(),
        .promised = core.promised,
@@ -87,11 +91,12 @@ void Replica::Impl::end_round() {
        .is_tired = !leader && (!candidate || candidate->is_tired()),
        .is_unfit = core.disk_stalled() || !core.log.is_whole(),
        .has_room = core.has_room(),
-       .stands_back = stands_back(),
+       .stands_back = stands_back() || rounds_to_abstain > 0,
        .heartbeats = core.round_heartbeats,
        .is_receiving =
            candidate ? !core.receiving_from.empty() : core.receiving_from.contains(core.bully.leader().id)});
   judged_once = true;
+  if (raises) core.stability[core.bully.leader().id].on_failure();
   if (raises) raise_ballot(core.bully.why_nobody_leads());
   do_round_duties();
   core.receiving_from.clear();
@@ -246,6 +251,15 @@ void Replica::Impl::step_down() {
   core.become(Role::follower);
 }
 
+// The others elect as if this node were dead. Its promise would make the candidate fetch entries that cannot pass (E21).
+void Replica::Impl::give_up_leadership() {
+  core.notice(
+      "this node gives up the leadership: its heartbeats reach the other members, but its entries do not. "
+      "Check its network for packet loss and a wrong MTU");
+  step_down();
+  rounds_to_abstain = abstention_rounds;
+}
+
 void Replica::Impl::act_on(Candidate::Outcome outcome) {
   if (outcome == Candidate::Outcome::gives_way)
     rounds_to_stand_back = turn_rounds * core.config().voters().size();
@@ -271,7 +285,7 @@ void Replica::Impl::on(NodeId from, const HeartbeatRequest& request) {
   if (request.in_doubt) return answer_doubt(from, request);
   if (core.bully.shares_loss(request, is_following_voter())) look_again();
   HeartbeatReply reply = core.bully.answer(request, core.ranked_last(), core.has_room());
-  reply.quorum_connected &= may_take_over();
+  reply.quorum_connected &= may_take_over() && rounds_to_abstain == 0;
   compare(from, request, reply);
   reply.clock_ms = core.time.own_ms();
   reply.has_kept_space = core.room == Room::kept;
@@ -299,6 +313,7 @@ void Replica::Impl::on(NodeId from, const Prepare& prepare) {
   }
   // S6: this log does not hold all that it helped to decide, which a promise would be taken for.
   if (LogEnd{prepare.last_ballot, prepare.last} < core.log.lost()) return;
+  if (rounds_to_abstain > 0) return;
   RecordNumber waits_for = core.journal.written();
   if (ballot > core.promised) {
     core.bully.on_promised(ballot);
@@ -366,6 +381,7 @@ bool Replica::Impl::follows(NodeId from, Ballot ballot) {
     return false;
   }
   if (ballot.id == core.options.self) return false;
+  rounds_to_abstain = 0;
   if (ballot > core.promised) {
     core.bully.on_promised(ballot);
     promise(ballot);  // D8: its record stands before those of the entries

@@ -69,6 +69,7 @@ struct Replica::Impl {
   void raise_ballot(std::string_view why);
   RecordNumber promise(Ballot ballot);
   void step_down();
+  void give_up_leadership();
   void act_on(Candidate::Outcome outcome);
   // S6: it has lost entries; H1: it would hand over at once.
   bool may_take_over() const { return core.log.is_whole() && !leaving; }
@@ -117,6 +118,8 @@ struct Replica::Impl {
   bool judged_once = false;                // a whole round has passed
   bool has_put_off_end = false;            // of the running round (E17)
   std::uint64_t rounds_to_stand_back = 0;  // after it could not adopt what the others have
+  // For so many rounds this node takes no part in elections, because it could not replicate (E21).
+  std::uint64_t rounds_to_abstain = 0;
   bool removed;
   bool is_of_another_history = false;
   bool leaving = false;

@@ -1,6 +1,7 @@
 #include "replication/replicator.hpp"
 
 #include <algorithm>
+#include <limits>
 #include <utility>
 
 #include "protocol/urgent_messages.hpp"
@@ -11,6 +12,13 @@ namespace {
 // To tell every decision at once would cost each member a packet and a wake-up for every message that comes alone.
 // Mostly the next entries tell it before this time is up.
 constexpr Ticks tell_decided_after = 2;
+// These times are multiples of the lag tolerance, and last about 0.5 s, 0.8 s, 1.3 s and 2.5 s in a node (L14).
+constexpr Ticks hiccup_tolerances_max = 3;
+constexpr Ticks copy_tolerances_max = 5;
+constexpr Ticks sync_tolerances_max = 8;
+constexpr Ticks horizon_tolerances = 16;
+// On a congested link a few heartbeats get lost, which says nothing about the member's rate.
+constexpr std::uint64_t silent_heartbeats_max = 4;
 
 }  // namespace
 
@@ -42,15 +50,64 @@ Index Replicator::match(NodeId member) const {
 
 void Replicator::forget(NodeId member) { progress_.insert_or_assign(member, Progress(core_.log.last() + 1)); }
 
+// Latency is no backlog. So neither the entries that are still travelling count, nor a wait for a sync alone (L14).
+Backlog Replicator::backlog(NodeId member) const {
+  const Progress* known = progress(member);
+  if (known == nullptr) return {};
+  const Log& log = core_.log;
+  const Ticks tolerance = core_.options.lag_tolerance;
+  const election::RoundTrips* trips = core_.bully.round().round_trips(member);
+  const auto due_after = [&](Ticks wait) {
+    const Ticks age =
+        std::min(wait + (trips == nullptr ? 0 : trips->usual()), horizon_tolerances * tolerance);
+    return commits_.last_before(core_.now - std::min(age, core_.now));
+  };
+  const Index next = std::min(known->match + 1, log.last());
+  Backlog backlog{.copy_rate = known->copy_rate.at(core_.now, log.estimated_bytes(known->match, next),
+                                                   copy_tolerances_max * tolerance)};
+  const Index due = due_after(tolerance);
+  if (known->match >= due) return backlog;
+  const auto bytes = static_cast<double>(log.estimated_bytes(known->match, due));
+  backlog.copy_time = backlog.copy_rate > 0 ? static_cast<Ticks>(bytes / backlog.copy_rate)
+                                            : std::numeric_limits<Ticks>::max();
+  const bool awaits_sync =
+      known->reported >= due && known->match >= due_after(sync_tolerances_max * tolerance);
+  backlog.is_behind = backlog.copy_time > copy_tolerances_max * tolerance && !awaits_sync &&
+                      known->match < due_after(hiccup_tolerances_max * tolerance);
+  backlog.is_starting = known->match < known->missed && known->next > log.base_index() &&
+                        known->returned_at &&
+                        core_.now < *known->returned_at + horizon_tolerances * tolerance;
+  return backlog;
+}
+
+bool Replicator::keeps_up(NodeId member) const {
+  const Progress* known = progress(member);
+  return known != nullptr && match(member) >= known->missed && !backlog(member).is_behind;
+}
+
 // ---- from members
 
 void Replicator::on_accepted(NodeId from, const Accepted& accepted) {
   Progress& progress = progress_of(from);
   if (accepted.is_full) core_.without_room.insert(from);
   if (accepted.is_full && !accepted.has_kept_space) core_.without_kept_space.insert(from);
+  if (accepted.durable_match > progress.match) measure_rate(progress, accepted);
   progress.on_echo(accepted.read);
   if (accepted.snapshot) progress.on_snapshot_held(*accepted.snapshot);
   progress.on_accepted(accepted.durable_match, accepted.match, core_.log.last());
+}
+
+// The next acknowledgement covers what the member is syncing now, or else the next chunk.
+void Replicator::measure_rate(Progress& progress, const Accepted& accepted) const {
+  const Log& log = core_.log;
+  const Index stored = std::min(accepted.durable_match, log.last());
+  // What the member had before this leader sent anything says nothing about its rate.
+  const Index before = progress.match > 0 ? progress.match : progress.next_at_start - 1;
+  progress.copy_rate.on_acknowledged(log.estimated_bytes(before, stored), core_.now,
+                                     core_.options.lag_tolerance);
+  const auto chunk_bytes =
+      std::min<std::uint64_t>(log.estimated_bytes(stored, log.last()), core_.options.chunk_bytes_max);
+  progress.copy_rate.expect(std::max(log.estimated_bytes(stored, accepted.match), chunk_bytes));
 }
 
 void Replicator::on_mismatch(NodeId from, const Mismatch& mismatch) {
@@ -107,6 +164,7 @@ void Replicator::send_read_round(NodeId to) {
 // Sends what the member's state allows. If that is nothing, `even_if_empty` has the leader send an empty message.
 void Replicator::send(NodeId to, bool even_if_empty) {
   Progress& progress = progress_of(to);
+  if (progress.match < core_.log.last()) progress.copy_rate.on_lacking(core_.now);
   progress.state = state_for_next(progress);
   if (progress.state == Progress::State::replicate) return fill_window(to, progress, even_if_empty);
   if (!progress.answered_at) return send_chunk(to, progress);
@@ -178,7 +236,8 @@ Index Replicator::send_accept(NodeId to, Progress& progress, std::size_t entries
   return end;
 }
 
-void Replicator::tell_decided_soon() {
+void Replicator::on_decided() {
+  commits_.note(core_.log.decided(), core_.now, horizon_tolerances * core_.options.lag_tolerance);
   if (!tell_decided_at_) tell_decided_at_ = core_.now + tell_decided_after;
 }
 
@@ -204,6 +263,13 @@ void Replicator::end_round() {
   for (const auto& [id, member] : core_.config().all()) {
     if (id == core_.options.self) continue;
     Progress& progress = progress_of(id);
+    if (core_.silent_rounds.contains(id) && core_.silent_rounds.at(id) > silent_heartbeats_max) {
+      progress.copy_rate = {};
+      progress.missed = core_.log.last();
+      progress.returned_at.reset();
+    } else if (!progress.returned_at && core_.answers(id)) {
+      progress.returned_at = core_.now;
+    }
     const bool is_stuck = progress.match == progress.match_at_round && progress.match < core_.log.last();
     progress.match_at_round = progress.match;
     const bool lacks_room = progress.is_full || core_.without_kept_space.contains(id);

@@ -10,7 +10,9 @@
 #include <optional>
 
 #include "protocol/messages.hpp"
+#include "replication/backlog.hpp"
 #include "replication/candidate.hpp"
+#include "replication/commit_times.hpp"
 #include "replication/core.hpp"
 #include "replication/progress.hpp"
 
@@ -38,7 +40,7 @@ class Replicator {
   std::uint64_t start_read_round();
   std::uint64_t read_round() const { return read_round_; }
   // L9: the members are told what is decided with the next entries, or a moment later if there are none.
-  void tell_decided_soon();
+  void on_decided();
   // Returns when on_time() has something to do, or nullopt if it has nothing to do before something else happens.
   std::optional<Ticks> deadline() const { return tell_decided_at_; }
   void on_time();
@@ -54,9 +56,13 @@ class Replicator {
   Index match(NodeId member) const;               // 0 if unknown
   Index decided_at_round() const { return decided_at_round_; }
   bool has_caught_up(NodeId member) const { return match(member) >= decided_at_round_; }
+  Backlog backlog(NodeId member) const;
+  // Returns true if the member has all that it had missed, and is not behind.
+  bool keeps_up(NodeId member) const;
 
  private:
   Progress& progress_of(NodeId id);
+  void measure_rate(Progress& progress, const Accepted& accepted) const;
   Index first_missing(Index last, Ballot last_ballot, Index decided) const;
   Progress::State state_for_next(const Progress& progress) const;
   bool window_is_full(const Progress& progress) const;
@@ -77,6 +83,7 @@ class Replicator {
   std::uint64_t read_round_ = 0;  // named in every message
   Index decided_at_round_;        // when the round began
   std::optional<Ticks> tell_decided_at_;
+  CommitTimes<Ticks> commits_;
 };
 
 }  // namespace bellwether::replication

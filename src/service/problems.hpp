@@ -30,6 +30,8 @@ struct Vitals {
     std::vector<std::string> shared_flags = {};
     // The member's clock is so far ahead of this node's. Older releases do not tell their time.
     std::optional<std::int64_t> clock_ahead_ms = {};
+    // The member has failed so many times in a row, and has not been stable since.
+    std::uint64_t recent_failures = 0;
   };
   struct Topic {
     std::string name;
@@ -59,6 +61,10 @@ struct Vitals {
   std::vector<std::string> unusable_files;
   std::uint64_t damaged_files = 0;
   bool is_disk_stalled = false;
+  // This node's syncs usually take so long. It is nullopt unless they are slow.
+  std::optional<std::chrono::milliseconds> slow_sync;
+  // This node limits its consumers, because commits wait for the link to that member.
+  NodeId consumers_limited_for = nobody;
   // Members that this node has reached cannot connect to it.
   bool is_blocked = false;
   // The text says why this node, as the leader, cannot commit. It is empty otherwise.

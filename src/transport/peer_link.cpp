@@ -22,6 +22,8 @@ using std::chrono::milliseconds;
 constexpr milliseconds attempt_within{2'000};
 constexpr milliseconds reconnect_within{50};  // E15
 constexpr milliseconds looks_every{100};      // E20
+// With heavy loss a few bytes pass between two timeouts, which does not make the link usable (E21).
+constexpr milliseconds stuck_for{350};
 // A name that takes longer to look up counts as leading nowhere for one attempt.
 constexpr milliseconds name_known_within{250};
 // A node listens for almost a second before it creates a cluster, and has to be dialled within that time.
@@ -62,6 +64,8 @@ struct PeerLink::Impl : std::enable_shared_from_this<Impl> {
   std::shared_ptr<LinkSession> dialled_beside_;  // a stalled session
   std::shared_ptr<LinkSession> successor_;       // connected, not greeted
   milliseconds round_trip_{0};
+  Clock::time_point stuck_until_;
+  bool is_stuck_ = false;
   bool is_stalled_ = false;
   // Packets were lost since the last connection was made, so a refusal may come from a firewall.
   bool has_stalled_ = false;
@@ -105,6 +109,10 @@ asio::awaitable<void> PeerLink::Impl::watch() {
     if (!is_up_) continue;
     const PathState path = session_->path();
     round_trip_ = path.round_trip;
+    if (path.is_stuck) stuck_until_ = Clock::now() + stuck_for;
+    const bool is_stuck = Clock::now() < stuck_until_;
+    if (std::exchange(is_stuck_, is_stuck) != is_stuck) events_.on_stuck(is_stuck);
+    if (is_closed_) break;
     if (!std::exchange(is_stalled_, path.is_stalled) && is_stalled_) events_.on_stalled();
     if (is_stalled_ && !is_closed_) co_await replace_stalled();
   }

@@ -33,6 +33,8 @@ class PeerLink {
     std::function<void(Packet)> on_packet;  // anything else that the other says on this connection
     // The other machine has acknowledged nothing for a while. This is said once, until packets arrive again.
     std::function<void()> on_stalled = [] {};
+    // The link has become stuck, or moves again (PathState).
+    std::function<void(bool is_stuck)> on_stuck = [](bool) {};
   };
 
   PeerLink(asio::io_context& io, std::string address, Hello hello, Events events);

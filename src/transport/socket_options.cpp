@@ -22,6 +22,7 @@ constexpr int tcp_rto_min_us = 45;
 constexpr int link_repeats_after_us = 50'000;
 // TCP waits ever longer between its tries. After this time a new connection is quicker than the next try.
 constexpr std::chrono::milliseconds stalled_after{600};
+constexpr std::chrono::milliseconds kernel_tick_max{10};
 // The kernel sends probes in the place of data if it had no route, or if the other side has no room. A machine that lives
 // may leave one or two of them unanswered (tcp_invalid_ratelimit).
 constexpr int unanswered_probes_max = 2;
@@ -68,7 +69,12 @@ PathState path_state(asio::ip::tcp::socket& socket) {
   const std::chrono::milliseconds round_trip(info.tcpi_rtt / 1000);
   const std::chrono::milliseconds silence(info.tcpi_last_ack_recv);
   const bool repeats = info.tcpi_retransmits > 0 || info.tcpi_probes > unanswered_probes_max;
-  return {.round_trip = round_trip, .is_stalled = repeats && silence >= stalled_after + 2 * round_trip};
+  // A full queue loses packets, too, but its acknowledgements keep coming within the round trip that it causes.
+  const bool awaits_timer = info.tcpi_ca_state != TCP_CA_Open && info.tcpi_unacked > 0 &&
+                            silence > 3 * round_trip + kernel_tick_max;
+  return {.round_trip = round_trip,
+          .is_stalled = repeats && silence >= stalled_after + 2 * round_trip,
+          .is_stuck = info.tcpi_retransmits > 0 || awaits_timer};
 }
 
 SendState send_state(asio::ip::tcp::socket& socket) {

@@ -21,6 +21,8 @@ struct PathState {
   // The other machine acknowledges nothing, although it was asked again. A process that is stopped, slow or
   // silent on purpose does not cause this, since its kernel goes on acknowledging.
   bool is_stalled = false;
+  // Packets are lost, and nothing moves until TCP's retransmission timer expires.
+  bool is_stuck = false;
 };
 // Returns the default values if the socket is closed.
 PathState path_state(asio::ip::tcp::socket& socket);

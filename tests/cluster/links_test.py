@@ -1,13 +1,16 @@
 """Members that are far apart, and links that come back after they have lost all packets (consensus.md E18 to E20).
 link_table.py measures how long these things take."""
+import concurrent.futures
 import itertools
 import subprocess
+import threading
 import unittest
 
 from case import ClusterTest, programs
 from harness import network, packets, slow_links
 from harness.curl import curl
 from harness.waiting import until
+from logs_restored_test import call
 
 
 class Links(ClusterTest):
@@ -59,3 +62,35 @@ class Links(ClusterTest):
         response = leader.ask({"type": "append", "count": 1}, packets.pack([bytes(8_000_000)]))
         self.assertEqual("appended", response["type"])
         self.assertEqual(ballot, leader.status()["ballot"])
+
+    def test_that_drop_large_packets_cost_the_leader_its_role(self):
+        # The heartbeats passed, so the leader stayed, and nothing was committed any more.
+        leader = self.cluster.wait_for_leader()
+        leader.host.drop_large_packets()
+        response = leader.ask({"type": "append", "count": 1}, packets.pack([bytes(400_000)]))
+        self.assertEqual("error", response["type"])
+        self.assertIsNot(leader, self.cluster.wait_for_leader())
+        self.store()
+
+    def test_that_are_slower_for_one_voter_slow_large_writes_of_keys_down(self):
+        leader = self.cluster.wait_for_leader()
+        slow = next(node for node in self.nodes if node is not leader)
+        for node in self.nodes:
+            node.host.limit_at_switch(10 if node is slow else 60)
+        ends = threading.Event()
+
+        def put():
+            while not ends.is_set():
+                call(leader, "PUT", "kv/large", "x" * 200_000)
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            writers = [pool.submit(put) for _ in range(3)]
+            try:
+                named = f'limited_for_member{{clients="producers"}} {slow.id}'.encode()
+                until(lambda: named in curl(leader, "/metrics").body, "the metric names the voter")
+                decided = leader.status()["decided"]
+                until(lambda: leader.status()["decided"] > decided + 20, "the writes go on")
+                until(lambda: all(member["lag"] < 6 for member in leader.status()["members"]), "the voter catches up")
+            finally:
+                ends.set()
+        for writer in writers:
+            writer.result()

@@ -152,6 +152,8 @@ void check_lag(const MemberFacts& facts, const MemberStatus& member, std::chrono
                Report& report) {
   if (!report.has_lasted(age, behind_after)) return;
   std::string effects = holds_producers_back(facts, member.id) ? ", so the leader slows producers down" : "";
+  if (facts.vitals.consumers_limited_for == member.id)
+    effects += "; commits wait for the link to it, so the leader slows consumers down";
   if (is_behind(facts, member)) effects += lost_tolerance(facts, member);
   report.add({.kind = Kind::member_behind,
               .summary = name_of(member) + " has been behind the others for " + age_in_words(age) + effects,
@@ -160,6 +162,31 @@ void check_lag(const MemberFacts& facts, const MemberStatus& member, std::chrono
               .command = "bellwetherctl watch",
               .member = member.id,
               .age = age});
+}
+
+void check_flapping(const MemberStatus& member, const MemberVitals& vitals, Report& report) {
+  constexpr std::uint64_t flapping_failures_min = 3;
+  if (vitals.recent_failures < flapping_failures_min) return;
+  report.add(
+      {.kind = Kind::member_flapping,
+       .summary =
+           name_of(member) + " has failed " + plural(vitals.recent_failures, "time") + " in short succession",
+       .advice =
+           "Check its network, and whether its process crashes or is paused. Read its log on that machine:",
+       .command = "journalctl -u bellwether@node",
+       .member = member.id});
+}
+
+void check_syncs(const MemberFacts& facts, const MemberStatus& member, Report& report) {
+  if (member.id != facts.status.id || !member.vote || !facts.vitals.slow_sync) return;
+  report.add(
+      {.kind = Kind::disk_slow,
+       .summary = "a sync takes about " + std::to_string(facts.vitals.slow_sync->count()) + " ms at " +
+                  name_of(member) + "; every write waits that long while the majority needs this member",
+       .advice =
+           "Move its data to a faster disk, or find what else uses or throttles the device on that machine:",
+       .command = "iostat -x 1 5",
+       .member = member.id});
 }
 
 // `text` has the form "what is wrong; what to do".
@@ -223,7 +250,8 @@ void check_login(NodeId self, const service::Vitals::Notice& failure, std::chron
 
 void follow_members(const MemberFacts& facts, const History& before, Time now, History& next) {
   for (const MemberStatus& member : facts.status.members) {
-    if (is_behind(facts, member) || holds_producers_back(facts, member.id))
+    if (is_behind(facts, member) || holds_producers_back(facts, member.id) ||
+        facts.vitals.consumers_limited_for == member.id)
       next.behind_since[member.id] =
           before.behind_since.contains(member.id) ? before.behind_since.at(member.id) : now;
   }
@@ -241,11 +269,13 @@ void check_members(const MemberFacts& facts, const History& history, Time now, R
   follow_members(facts, history, now, current);
   for (const MemberStatus& member : facts.status.members) {
     const MemberVitals& vitals = facts.vitals.members.at(member.id);
+    check_flapping(member, vitals, report);
     if (!member.reachable) {
       check_silence(facts.status, member, vitals, report);
       continue;
     }
     check_disk(facts, member, report);
+    check_syncs(facts, member, report);
     if (current.behind_since.contains(member.id))
       check_lag(facts, member, time_between(current.behind_since.at(member.id), now), report);
     if (member.leads && vitals.report.overdue_compactions > 0) {

@@ -26,6 +26,7 @@ class AppendQueue {
   bool may_append(std::uint64_t bytes) const {
     return (is_in_turn() || may_pass(bytes)) && capacity_.fits(bytes);
   }
+  bool is_empty() const { return waiters_.is_empty(); }
   // The engine calls this function just before each append. It returns false if the append is out of turn.
   bool on_append(std::uint64_t bytes);
   // The queue does not count as standing still while the leader paces the producers.

@@ -22,6 +22,11 @@ constexpr std::size_t batch_bytes_worth_sealing = 1024 * 1024;
 constexpr replication::Ticks far_from_round_trip_ms = 20;
 constexpr replication::Ticks far_seals_every_ms = 5;
 
+// Many small commands in one request are still small.
+bool has_large_commands(const RunRequest& request) {
+  return request.commands.size() > request.count * AppendQueue::small_bytes_max;
+}
+
 }  // namespace
 
 Engine::Engine(asio::io_context& io, const replication::Options& options,
@@ -44,7 +49,11 @@ Engine::Engine(asio::io_context& io, const replication::Options& options,
       append_queue_(
           io, {.fits = [this](std::uint64_t bytes) { return has_capacity_for(bytes); },
                .is_window_open = [this] { return window_.is_open(replica_) || !replica_.is_established(); }}),
-
+      large_commands_(io, {.turn_of =
+                               [this](const transport::WaitQueue::Waiter&) {
+                                 using Turn = transport::WaitQueue::Turn;
+                                 return is_turn_of_large_commands() ? Turn::now : Turn::later;
+                               }}),
       handed_on_(replica_.decided()) {
   follow_archive();
   arm_timer();
@@ -153,7 +162,31 @@ std::optional<replication::RequestId> Engine::run(Asker asker, const RunRequest&
   if (!request.traces.empty()) spans_.follow(asker, request);
   const auto id = requests_.add(std::move(asker));
   core->run(id, group_of(request), request.commands);
+  // Commands whose wait has timed out must not take the producers' floor rate.
+  if (has_large_commands(request) && is_turn_of_large_commands())
+    window_.on_large_commands(request.commands.size());
   return id;
+}
+
+bool Engine::may_run(const RunRequest& request) const {
+  return !has_large_commands(request) || (large_commands_.is_empty() && is_turn_of_large_commands());
+}
+
+bool Engine::is_turn_of_large_commands() const {
+  const replication::ProducerPacing& pacing = window_.pacing();
+  return paced_by() == nobody || pacing.has_credit_for_keys() ||
+         (!pacing.is_holding() && append_queue_.is_empty());
+}
+
+// The wait ends before the member that has relayed the commands would retry them.
+void Engine::run_later(Asker asker, RunRequest request,
+                       std::function<void(std::optional<replication::RequestId>)> on_submitted) {
+  constexpr std::chrono::seconds run_wait_max{2};
+  auto is_gone = [connection = asker.connection] { return connection && !connection->is_open(); };
+  auto submit = [this, asker = std::move(asker), request = std::move(request),
+                 on_submitted = std::move(on_submitted)] { on_submitted(run(asker, request)); };
+  large_commands_.wait(
+      {std::move(submit), std::move(is_gone), std::chrono::steady_clock::now() + run_wait_max}, {});
 }
 
 std::optional<replication::RequestId> Engine::transact(Asker asker, const txn::Request& request) {

@@ -81,6 +81,11 @@ class Engine {
   // Submits the append in its turn, and then calls `on_submitted`. Call it if the queue's may_append() is false.
   void append_later(Asker asker, AppendRequest request,
                     std::function<void(std::optional<replication::RequestId>)> on_submitted);
+  // Returns false if the commands are large, and have to wait for a voter that is behind.
+  bool may_run(const RunRequest& request) const;
+  // Submits such commands in their turn, and then calls `on_submitted`.
+  void run_later(Asker asker, RunRequest request,
+                 std::function<void(std::optional<replication::RequestId>)> on_submitted);
   void copy(Asker asker, std::vector<PassEntry> entries, std::uint64_t bytes);
   // Producers and compaction wait in this queue, and commands pass it.
   AppendQueue& append_queue() { return append_queue_; }
@@ -130,6 +135,7 @@ class Engine {
   void tick();
   std::uint64_t in_flight_bytes() const;
   bool admit(const Asker& asker, std::uint64_t bytes);
+  bool is_turn_of_large_commands() const;
   bool has_capacity_for(std::uint64_t bytes) const;
   void write_checkpoint(storage::LogStore::CheckpointDone done);
   void write_checkpoint_that_was_asked_for();
@@ -161,6 +167,7 @@ class Engine {
   asio::steady_timer timer_;
   replication::AppendWindow window_;
   AppendQueue append_queue_;
+  transport::WaitQueue large_commands_;
   // Without an archive on the disk, this one is empty and has the base as its cut.
   std::shared_ptr<const storage::Manifest> archive_;
   std::shared_ptr<const storage::DiskReport> disk_report_ = std::make_shared<storage::DiskReport>();

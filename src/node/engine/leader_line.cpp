@@ -26,6 +26,12 @@ std::size_t body_bytes(const Packet& request) {
   return 0;
 }
 
+bool has_to_wait(Engine& engine, const Packet& request) {
+  if (const auto* run = std::get_if<RunRequest>(&request)) return !engine.may_run(*run);
+  return std::holds_alternative<AppendRequest>(request) &&
+         !engine.append_queue().may_append(body_bytes(request));
+}
+
 bool is_change(const Packet& request) {
   return std::holds_alternative<ChangeTopicRequest>(request) ||
          std::holds_alternative<AbortTransactionRequest>(request);
@@ -182,8 +188,7 @@ asio::awaitable<LeaderLine::Attempt> LeaderLine::ask_here(Packet request, std::c
     self->wakeup_.notify();
   };
   std::optional<replication::RequestId> id;
-  if (std::holds_alternative<AppendRequest>(request) &&
-      !engine_.append_queue().may_append(body_bytes(request))) {
+  if (has_to_wait(engine_, request)) {
     id = co_await submit_in_turn(std::move(asker), std::move(request));
   } else {
     id = submit(std::move(asker), request);
@@ -209,11 +214,16 @@ asio::awaitable<std::optional<replication::RequestId>> LeaderLine::submit_in_tur
     std::optional<replication::RequestId> id;
   };
   const auto turn = std::make_shared<Turn>();
-  engine_.append_later(std::move(asker), std::get<AppendRequest>(std::move(request)),
-                       [self = shared_from_this(), turn](std::optional<replication::RequestId> id) {
-                         *turn = {true, id};
-                         self->wakeup_.notify();
-                       });
+  auto on_submitted = [self = shared_from_this(), turn](std::optional<replication::RequestId> id) {
+    *turn = {true, id};
+    self->wakeup_.notify();
+  };
+  if (auto* run = std::get_if<RunRequest>(&request)) {
+    engine_.run_later(std::move(asker), std::move(*run), std::move(on_submitted));
+  } else {
+    engine_.append_later(std::move(asker), std::get<AppendRequest>(std::move(request)),
+                         std::move(on_submitted));
+  }
   while (!turn->is_over) co_await wakeup_.wait();
   co_return turn->id;
 }

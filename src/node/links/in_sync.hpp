@@ -6,9 +6,8 @@
 #pragma once
 
 #include <chrono>
-#include <vector>
 
-#include "protocol/ids.hpp"
+#include "replication/commit_times.hpp"
 
 namespace bellwether::node {
 
@@ -18,15 +17,8 @@ class InSync {
 
   // The member has the entries up to `has`, while the cluster has committed those up to `committed`.
   void observe(Index has, Index committed, Time now, std::chrono::milliseconds lag_max) {
-    std::erase_if(missing_, [has](const Missing& range) { return range.last <= has; });
-    if (committed > (missing_.empty() ? has : missing_.back().last)) {
-      if (missing_.empty() || missing_.back().since + lag_max / ranges_max <= observed_at_)
-        missing_.push_back({committed, observed_at_});
-      missing_.back().last = committed;
-    }
-    const Time overdue_before = now - lag_max;
-    while (missing_.size() > 1 && missing_[1].since < overdue_before) missing_.erase(missing_.begin());
-    is_in_sync_ = missing_.empty() || missing_.front().since >= overdue_before;
+    commits_.note(committed, observed_at_, lag_max);
+    is_in_sync_ = commits_.first_after(has).value_or(now) >= now - lag_max;
     observed_at_ = now;
   }
   // A member that was out of contact needs all that it has missed, since nobody knows how old that is.
@@ -35,15 +27,7 @@ class InSync {
   bool holds() const { return is_in_sync_; }
 
  private:
-  // The entries up to `last` were committed no earlier than `since`.
-  struct Missing {
-    Index last = 0;
-    Time since;
-  };
-  // Entries that are close in time share a range, so that the list stays about this short.
-  static constexpr int ranges_max = 32;
-
-  std::vector<Missing> missing_;
+  replication::CommitTimes<Time> commits_;
   Time observed_at_ = Time::min();
   bool is_in_sync_ = false;
 };

@@ -5,7 +5,6 @@
 
 #include <algorithm>
 #include <chrono>
-#include <deque>
 #include <optional>
 
 #include "node/links/in_sync.hpp"
@@ -65,21 +64,17 @@ class OwnSync {
   service::Contact contact() const { return contact_; }
 
  private:
-  // The cluster had committed the entries up to this index at that time.
-  struct Mark {
-    Index committed = 0;
-    Time at;
-  };
-  static constexpr int marks_max = 32;
-
   // The age of the member's copy counts, so a member that lags steadily by less than the limit keeps its clients.
   void follow_contact(const Progress& progress, Time now) {
-    const bool is_led = is_informed_ && progress.leader_reported_at;
-    if (is_led && (marks_.empty() || now - marks_.back().at >= lost_after_ / marks_max))
-      marks_.push_back({progress.committed, now});
-    if (marks_.size() > marks_max) marks_.pop_front();
-    for (; !marks_.empty() && marks_.front().committed <= progress.has; marks_.pop_front())
-      if (is_informed_) lost_at_ = marks_.front().at + lost_after_;
+    if (is_informed_ && progress.leader_reported_at) {
+      commits_.note(progress.committed, led_at_, lost_after_);
+      led_at_ = now;
+    }
+    const Time current_at = commits_.first_after(progress.has).value_or(led_at_);
+    if (is_informed_ && current_at > std::max(current_at_, now - lost_after_)) {
+      current_at_ = current_at;
+      lost_at_ = current_at + lost_after_;
+    }
     using enum service::Contact;
     const bool had_leader = now - had_leader_at_ < lost_after_ / 2;
     contact_ = now < lost_at_ ? kept : had_leader ? far_behind : no_leader;
@@ -89,7 +84,10 @@ class OwnSync {
 
   std::chrono::milliseconds lag_max_;
   std::chrono::milliseconds lost_after_;
-  std::deque<Mark> marks_;
+  replication::CommitTimes<Time> commits_;
+  Time led_at_ = Time::min();
+  // The member has all that was committed at this time.
+  Time current_at_ = Time::min();
   Time lost_at_;
   service::Contact contact_ = service::Contact::kept;
   InSync lag_;

@@ -85,6 +85,11 @@ bool Peers::is_stalled(NodeId id) const {
   return found != peers_.end() && found->second.link->is_stalled();
 }
 
+std::string Peers::reached_at(NodeId peer) const {
+  const auto found = peers_.find(peer);
+  return found == peers_.end() ? std::string() : found->second.link->last_reached();
+}
+
 Peers::Peer& Peers::find_or_add(NodeId id, const std::string& address) {
   const auto found = peers_.find(id);
   if (found != peers_.end()) return found->second;
@@ -96,6 +101,7 @@ Peers::Peer& Peers::find_or_add(NodeId id, const std::string& address) {
   };
   events.on_refused = [this, id](const ErrorAnswer& why) { events_.on_refused(id, why); };
   events.on_stalled = [this, id] { tell_stalled(id); };
+  events.on_stuck = [this, id](bool is_stuck) { events_.on_stuck(id, is_stuck); };
   events.on_packet = [id](const Packet&) {
     log::debug(name_of(id) + " has sent a packet on a one-way link");
   };

@@ -30,6 +30,7 @@ class Peers {
     std::function<void(NodeId peer, const Hello& theirs)> on_up;
     std::function<void(NodeId peer)> on_down;
     std::function<void(NodeId peer, const ErrorAnswer& why)> on_refused;
+    std::function<void(NodeId peer, bool is_stuck)> on_stuck = [](NodeId, bool) {};
   };
 
   Peers(asio::io_context& io, OwnName own, const std::filesystem::path& data_directory, Events events);
@@ -42,6 +43,8 @@ class Peers {
   bool is_stalled(NodeId peer) const;
   // Returns true if that node's process is known not to run.
   bool is_down(NodeId peer) const;
+  // Returns the IP:PORT at the other end of the link to that node, or an empty text.
+  std::string reached_at(NodeId peer) const;
   const RememberedAddresses& remembered() const { return remembered_; }
 
  private:

@@ -6,10 +6,14 @@
 #include <asio/io_context.hpp>
 #include <memory>
 #include <optional>
+#include <set>
+#include <string>
 #include <vector>
 
+#include "node/links/peers.hpp"
 #include "node/links/uplink_share.hpp"
 #include "node/report/ticker.hpp"
+#include "replication/replica.hpp"
 #include "transport/bulk_senders.hpp"
 #include "transport/socket_options.hpp"
 
@@ -17,7 +21,10 @@ namespace bellwether::node {
 
 class Uplink {
  public:
-  explicit Uplink(asio::io_context& io);
+  Uplink(asio::io_context& io, NodeId self, const replication::Replica& replica, const Peers& peers);
+
+  // Returns the member for whose link clients have been limited recently, or `nobody`.
+  NodeId limited_for() const { return limited_for_; }
 
  private:
   using Time = UplinkShare::Time;
@@ -32,7 +39,14 @@ class Uplink {
   void look();
   UplinkShare::Sample measure(Time now);
   void watch_newly_listed(Time now);
+  NodeId awaited_voter(const std::set<std::string>& waiting_links) const;
 
+  const NodeId self_;
+  const replication::Replica& replica_;
+  const Peers& peers_;
+  NodeId awaited_ = nobody;
+  NodeId limited_for_ = nobody;
+  Time limited_at_;
   transport::BulkSenders& senders_;
   std::vector<Watched> watched_;
   UplinkShare share_;

@@ -25,7 +25,7 @@ class UplinkShare {
 
   // This is what the sockets have sent since the last sample, in bytes per second.
   struct Sample {
-    // A link to a member has waited for the network all that time.
+    // A link to a member that the majority needs has waited for the network all that time.
     bool is_member_waiting = false;
     std::uint64_t members_rate = 0;
     std::vector<std::uint64_t> client_rates = {};

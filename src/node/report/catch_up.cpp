@@ -9,7 +9,6 @@ namespace bellwether::node {
 namespace {
 
 constexpr std::chrono::seconds looks_every{1};
-constexpr Index entries_near = 1'000;  // no further behind than that: as good as there
 
 std::string percent(std::uint64_t done, std::uint64_t all) {
   return std::to_string(all == 0 ? 100 : std::min<std::uint64_t>(done * 100 / all, 100)) + " %";
@@ -35,16 +34,16 @@ std::string part_of(std::uint64_t done, std::uint64_t all) {
 
 }  // namespace
 
-void CatchUp::on_step(const replication::Replica& replica, const storage::LogStore& store) {
+void CatchUp::on_step(const replication::Replica& replica, const storage::LogStore& store,
+                      const MemberStates& members) {
   const auto now = Clock::now();
   if (now - looked_ < looks_every) return;
   looked_ = now;
   if (replica.role() != replication::Role::leader) {
     behind_.clear();
-    return watch_self(replica);
+    return watch_self(replica, members);
   }
   own_.reset();
-  leaders_decided_ = 0;
   for (const auto& [id, member] : replica.tail_state().members().all()) {
     if (id != self_) watch_member(id, replica, store);
   }
@@ -56,14 +55,15 @@ void CatchUp::watch_member(NodeId id, const replication::Replica& replica, const
   const Index match = std::max(replica.last() - *view.lag, replica.base());
   const std::uint64_t at = store.position_behind(match);
   const std::uint64_t end = store.position_behind(replica.last());
+  const bool is_behind = replica.backlog_of(id).is_behind;
   const auto found = behind_.find(id);
   if (found == behind_.end()) {
-    if (end - std::min(at, end) < bytes_worth_a_word || *view.lag <= entries_near) return;
+    if (end - std::min(at, end) < bytes_worth_a_word || !is_behind) return;
     behind_[id] = {.from = at, .said = Clock::now()};
     return log::info(name_of(id) + " has " + amount(end - at) + " of the log to fetch");
   }
   Progress& progress = found->second;
-  if (*view.lag <= entries_near) {
+  if (!is_behind && end - std::min(at, end) < bytes_worth_a_word) {
     log::info(name_of(id) + " has caught up");
     behind_.erase(found);
   } else if (Clock::now() - progress.said >= says_every) {
@@ -75,19 +75,20 @@ void CatchUp::watch_member(NodeId id, const replication::Replica& replica, const
 }
 
 // How many bytes are still to come only the leader knows.
-void CatchUp::watch_self(const replication::Replica& replica) {
+void CatchUp::watch_self(const replication::Replica& replica, const MemberStates& members) {
   const Index decided = replica.decided();
-  const bool is_near = decided + entries_near >= leaders_decided_;
+  const service::SyncState state = members.own_state();
   if (!own_) {
-    if (!is_near) own_ = Own{.from = decided, .said = Clock::now(), .has_said = false};
-  } else if (is_near) {
+    if (state == service::SyncState::behind)
+      own_ = Own{.from = decided, .said = Clock::now(), .has_said = false};
+  } else if (state == service::SyncState::in_sync) {
     if (own_->has_said) log::info("this node has caught up");
     own_.reset();
-  } else if (Clock::now() - own_->said >= says_every) {
+  } else if (state == service::SyncState::behind && Clock::now() - own_->said >= says_every) {
     own_->said = Clock::now();
     own_->has_said = true;
     const Index done = decided - std::min(own_->from, decided);
-    const Index all = leaders_decided_ - std::min(own_->from, leaders_decided_);
+    const Index all = members.committed() - std::min(own_->from, members.committed());
     log::info("this node is catching up: " + std::to_string(done) + " of " + std::to_string(all) +
               " entries, " + percent(done, all));
   }

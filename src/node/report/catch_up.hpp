@@ -3,13 +3,13 @@
 // Threads: the I/O thread.
 #pragma once
 
-#include <algorithm>
 #include <chrono>
 #include <cstdint>
 #include <map>
 #include <optional>
 #include <string>
 
+#include "node/member_states.hpp"
 #include "replication/replica.hpp"
 #include "storage/log_store.hpp"
 
@@ -22,9 +22,8 @@ class CatchUp {
 
   explicit CatchUp(NodeId self) : self_(self) {}
 
-  // From the leader, which does not say it in every packet.
-  void hear(Index decided) { leaders_decided_ = std::max(leaders_decided_, decided); }
-  void on_step(const replication::Replica& replica, const storage::LogStore& store);
+  void on_step(const replication::Replica& replica, const storage::LogStore& store,
+               const MemberStates& members);
 
  private:
   using Clock = std::chrono::steady_clock;
@@ -40,10 +39,9 @@ class CatchUp {
   };
 
   void watch_member(NodeId id, const replication::Replica& replica, const storage::LogStore& store);
-  void watch_self(const replication::Replica& replica);
+  void watch_self(const replication::Replica& replica, const MemberStates& members);
 
   NodeId self_;
-  Index leaders_decided_ = 0;
   Clock::time_point looked_;
   std::map<NodeId, Progress> behind_;  // by the leader
   std::optional<Own> own_;

@@ -116,4 +116,13 @@ void add_transactions(metrics::Exposition& exposition, const state::Transactions
                    value(now_ms - oldest_ms) / 1000);
 }
 
+void add_limited_clients(metrics::Exposition& exposition, NodeId producers_for, NodeId consumers_for) {
+  const auto sample = [](const char* clients, NodeId member) -> metrics::Exposition::Sample {
+    return {{{"clients", clients}}, static_cast<double>(number(member))};
+  };
+  exposition.gauges("bellwether_clients_limited_for_member",
+                    "The id of the member for whose sake this node slows clients down, or 0.",
+                    {sample("producers", producers_for), sample("consumers", consumers_for)});
+}
+
 }  // namespace bellwether::node

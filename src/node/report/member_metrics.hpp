@@ -21,5 +21,7 @@ struct Holdings {  // what its log has, and what it holds in memory for disks th
 void add_store(metrics::Exposition& exposition, const state::Store& store, std::size_t watches);
 void add_transactions(metrics::Exposition& exposition, const state::Transactions& transactions);
 void add_member(metrics::Exposition& exposition, const StatusAnswer& status, const Holdings& holdings);
+// Names the members for whose sake producers and consumers are slowed down. Either may be `nobody`.
+void add_limited_clients(metrics::Exposition& exposition, NodeId producers_for, NodeId consumers_for);
 
 }  // namespace bellwether::node

@@ -25,7 +25,10 @@ Metrics::Metrics()
       batch_messages_(exponential_bounds(1, 4, 10)),
       batch_bytes_(exponential_bounds(256, 4, 9)) {}
 
-void Metrics::on_sync(Duration took) { sync_seconds_.observe(seconds(took)); }
+void Metrics::on_sync(Duration took) {
+  sync_seconds_.observe(seconds(took));
+  slow_syncs_.on_sync(took, SlowSyncs::Clock::now());
+}
 
 void Metrics::on_refused(Protocol protocol, ErrorCode reason) {
   ++refused_[static_cast<std::size_t>(protocol)][static_cast<std::size_t>(reason)];

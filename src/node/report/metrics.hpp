@@ -18,6 +18,7 @@
 
 #include "metrics/exposition.hpp"
 #include "metrics/histogram.hpp"
+#include "node/report/slow_syncs.hpp"
 #include "protocol/entry.hpp"
 #include "protocol/error_code.hpp"
 #include "replication/output.hpp"
@@ -50,6 +51,7 @@ class Metrics {
 
   void add(Source source);   // asked at each scrape; it lives as long as the I/O thread runs
   std::string text() const;  // one scrape
+  const SlowSyncs& slow_syncs() const { return slow_syncs_; }
 
  private:
   static constexpr std::size_t reasons = static_cast<std::size_t>(ErrorCode::not_built) + 1;  // the last one
@@ -76,6 +78,7 @@ class Metrics {
   std::uint64_t appended_bytes_ = 0;
   std::array<std::uint64_t, static_cast<std::size_t>(txn::EndCause::recovery) + 1> transactions_ended_{};
   std::optional<NodeId> last_leader_;
+  SlowSyncs slow_syncs_;
   metrics::Histogram sync_seconds_;
   metrics::Histogram acknowledgement_seconds_;
   metrics::Histogram batch_messages_;

@@ -12,7 +12,9 @@
 namespace bellwether::node {
 
 StoreRelay::StoreRelay(asio::io_context& io, NodeId self, Engine& engine)
-    : engine_(engine), lanes_(io, self, engine, lanes_max, std::bind_front(&StoreRelay::carry_next, this)) {}
+    : engine_(engine),
+      lanes_(io, self, engine, lanes_max, std::bind_front(&StoreRelay::carry_next, this)),
+      large_lanes_(io, self, engine, lanes_max / 2, std::bind_front(&StoreRelay::carry_next, this)) {}
 
 void StoreRelay::run(const command::Command& command, service::StoreService::OnOutcome done,
                      const TraceParent& trace) {
@@ -28,7 +30,8 @@ void StoreRelay::run(const command::Command& command, service::StoreService::OnO
   if (level < state::logs_level && command::has_one_for_readers(bytes)) call.new_feature = "readers";
   if (level < state::login_revocations_level && command::has_one_for_logins(bytes))
     call.new_feature = "logins";
-  lanes_.add(std::move(call));
+  Lanes<Call>& lanes = call.command.size() > AppendQueue::small_bytes_max ? large_lanes_ : lanes_;
+  lanes.add(std::move(call));
 }
 
 asio::awaitable<void> StoreRelay::carry_next(LeaderLine::Pointer lane, std::deque<Call>& waiting) {

@@ -33,7 +33,10 @@ class StoreRelay {
   StoreRelay(asio::io_context& io, NodeId self, Engine& engine);
 
   void run(const command::Command& command, service::StoreService::OnOutcome done, const TraceParent& trace);
-  void on_step() { lanes_.on_step(); }
+  void on_step() {
+    lanes_.on_step();
+    large_lanes_.on_step();
+  }
   // Returns the greatest revision that an outcome has told.
   Revision answered() const { return answered_; }
 
@@ -62,6 +65,8 @@ class StoreRelay {
   transport::Semaphore memory_{waiting_bytes_max};
   Revision answered_ = 0;
   Lanes<Call> lanes_;
+  // Large commands may have to wait for a voter that is behind, so they share no lane or group with small ones.
+  Lanes<Call> large_lanes_;
 };
 
 }  // namespace bellwether::node

@@ -33,7 +33,10 @@ void Flood::produce() {
 void Flood::offer_batch(NodeId leader, replication::Replica& core) {
   if (has_small_entries && ++offers_ % 12 == 0) core.append_probe();
   window_.follow(core, cluster_.now());
-  if (batch_bytes == 0 || !core.is_established() || !window_.is_open(core)) return;
+  if (batch_bytes == 0 || !core.is_established() || cluster_.now() < sent_at_ + pause) return;
+  was_paced = was_paced || window_.pacing().is_holding();
+  if (!window_.is_open(core)) return;
+  sent_at_ = cluster_.now();
   const Tag tag = cluster_.next_tag();
   const replication::RequestId request{1'000'000 + tag};
   const auto count = static_cast<std::uint32_t>(batch_bytes / messages_with(tag, 1).size());

@@ -23,7 +23,11 @@ class Flood {
   std::uint64_t batch_bytes = 0;
   // Other clients append small entries all the time, which do not wait for the window.
   bool has_small_entries = false;
+  // A steady producer pauses for this time after each batch.
+  Ticks pause = 0;
   std::uint64_t sent_bytes = 0;
+  // The producer has been slowed down for a member.
+  bool was_paced = false;
 
  private:
   void produce();
@@ -31,6 +35,7 @@ class Flood {
 
   Cluster& cluster_;
   std::uint64_t offers_ = 0;
+  Ticks sent_at_ = 0;
   replication::AppendWindow window_{
       {.margin = rounds(0.4), .probe_interval_min = rounds(10), .bytes_min = scaled_mib / 4}};
 };
@@ -51,10 +56,11 @@ class LoadStage : public SessionStage {
   std::uint64_t lacks(NodeId member, NodeId ahead);
   // Kills the leader, and fails if the next put takes more time or bytes than consensus.md L-d allows. Returns the time.
   Ticks fail_over(bool peers_notice = true);
+  // Fails unless a put commits within this time.
+  void put(Ticks within);
 
  private:
   Ticks time_to_copy(const std::map<NodeId, std::uint64_t>& lacking);
-  void put(Ticks within);
 
   std::uint64_t puts_ = 0;
 };

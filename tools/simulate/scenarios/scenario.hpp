@@ -23,6 +23,7 @@ inline void PrintTo(const Scenario& scenario, std::ostream* out) { *out << scena
 std::vector<Scenario> bad_day_scenarios();
 std::vector<Scenario> client_scenarios();
 std::vector<Scenario> damage_scenarios();
+std::vector<Scenario> degraded_scenarios();
 std::vector<Scenario> disk_scenarios();
 std::vector<Scenario> failover_scenarios();
 std::vector<Scenario> hand_over_scenarios();

@@ -10,6 +10,9 @@ namespace {
 constexpr Ticks bandwidth_slice = unit / 2;
 constexpr std::uint64_t bandwidth_packet_bytes = 5;
 constexpr std::uint64_t slices_between_reports = 8;
+constexpr std::uint64_t passing_bytes_max = 256;
+constexpr std::uint64_t stuck_after_reports = 5;
+constexpr std::uint64_t replaced_after_reports = 35;
 
 }  // namespace
 
@@ -30,8 +33,26 @@ void Bandwidth::disconnect(NodeId member) {
 }
 
 void Bandwidth::carry_soon() {
-  if (!queues_.empty() && !std::exchange(carries_soon_, true))
+  if ((!queues_.empty() || !stuck_.empty()) && !std::exchange(carries_soon_, true))
     timeline_.after(bandwidth_slice, [this] { carry(); });
+}
+
+bool Bandwidth::is_blocked(Direction direction) const {
+  return with_wrong_mtu.contains(direction) && queues_.contains(direction) &&
+         queues_.at(direction).front().bytes_left > passing_bytes_max;
+}
+
+void Bandwidth::follow_blocked() {
+  for (const auto& [direction, reports] : std::map(stuck_)) {
+    if (reports == stuck_after_reports) events_.on_stuck(direction, true);
+    if (reports == replaced_after_reports) {
+      queues_.erase(direction);
+      events_.on_replaced(direction);
+    }
+    if (is_blocked(direction)) continue;
+    stuck_.erase(direction);
+    events_.on_stuck(direction, false);
+  }
 }
 
 // The connections take turns, one packet each, until the links have done their work for this slice of time.
@@ -45,7 +66,7 @@ void Bandwidth::carry() {
   };
   for (bool has_moved = true; std::exchange(has_moved, false);) {
     for (auto& [direction, queue] : queues_) {
-      if (queue.empty()) continue;
+      if (queue.empty() || is_blocked(direction)) continue;
       std::uint64_t& out = budget_in(sending, direction.first);
       std::uint64_t& in = budget_in(receiving, direction.second);
       const std::uint64_t bytes = std::min(
@@ -60,7 +81,14 @@ void Bandwidth::carry() {
   }
   std::erase_if(queues_, [](const auto& queue) { return queue.second.empty(); });
   if (++slices_ % slices_between_reports == 0) {
-    for (const auto& [direction, queue] : queues_) events_.on_partly_carried(direction);
+    for (const auto& [direction, queue] : queues_) {
+      if (is_blocked(direction)) {
+        ++stuck_[direction];
+      } else {
+        events_.on_partly_carried(direction);
+      }
+    }
+    follow_blocked();
   }
   carries_soon_ = false;
   carry_soon();

@@ -140,6 +140,7 @@ replication::Options Cluster::options_of(const Machine& machine) const {
   options.evict_rounds = shape.evict_rounds;
   options.demote_after = shape.demote_after;
   options.preferred_lag = shape.preferred_lag;
+  options.lag_tolerance = rounds(1.6);
   options.in_sync_bytes = shape.in_sync_bytes;
   options.chunk_bytes_max = shape.chunk_bytes;
   options.small_transfer_bytes_max = shape.small_transfer_bytes;

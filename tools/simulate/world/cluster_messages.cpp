@@ -238,6 +238,14 @@ Bandwidth::Events Cluster::bandwidth_events() {
     after(network.distance,
           [this, way] { step(way.second, [way](Replica& replica) { replica.on_receiving(way.first); }); });
   };
+  events.on_stuck = [this](Direction way, bool is_stuck) {
+    after(1, [=, this] {
+      step(way.first, [=](Replica& replica) { replica.on_link_stuck(way.second, is_stuck); });
+    });
+  };
+  events.on_replaced = [this](Direction way) {
+    after(1, [=, this] { step(way.first, [=](Replica& replica) { replica.on_link_up(way.second); }); });
+  };
   return events;
 }
 

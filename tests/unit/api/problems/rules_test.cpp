@@ -160,6 +160,26 @@ TEST_F(Rules, AMemberMayLagForAMoment) {
   EXPECT_EQ(found(1s), "member-behind 2");
 }
 
+TEST_F(Rules, TheMemberForWhichConsumersAreLimitedIsNamed) {
+  facts.vitals.consumers_limited_for = NodeId{3};
+  EXPECT_EQ(found(15s), "member-behind 3");
+  EXPECT_THAT(first().summary, HasSubstr("slows consumers down"));
+}
+
+TEST_F(Rules, AMemberFlapsFromItsThirdFailureOn) {
+  vitals_of(2).recent_failures = 2;
+  EXPECT_EQ(found(), "");
+  vitals_of(2).recent_failures = 3;
+  EXPECT_EQ(found(), "member-flapping 2");
+}
+
+TEST_F(Rules, SlowSyncsMatterOnlyAtAVoter) {
+  facts.vitals.slow_sync = 300ms;
+  EXPECT_EQ(found(), "disk-slow 1");
+  member(1).vote = false;
+  EXPECT_THAT(found(), Not(HasSubstr("disk-slow")));
+}
+
 TEST_F(Rules, FewerThanThreeVotersAreTooFewUnlessTheNodeWasAlwaysAlone) {
   member(3).vote = false;
   EXPECT_EQ(found(), "too-few-voters cluster");
