@@ -283,7 +283,8 @@ void Node::on_step() {
   service_.on_step();
   compactor_.on_step();
   notices_.on_step(engine_.replica());
-  catch_up_.on_step(engine_.replica(), engine_.store(), member_states_);
+  catch_up_.on_step(engine_.replica(), engine_.store(), member_states_.own_state(),
+                    member_states_.committed());
   metrics_.on_step(engine_.replica().leader());
   const bool has_leader = engine_.replica().leader().has_value();
   had_leader_ = had_leader_ || has_leader;

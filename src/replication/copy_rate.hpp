@@ -17,17 +17,22 @@ class CopyRate {
  public:
   void on_lacking(Ticks now) { lacks_since_ = lacks_since_.value_or(now); }
 
-  // Acknowledgements may arrive in bursts, so a sample covers at least `sample_time`.
+  // A sample covers at least `sample_time`, and does not end within a burst of acknowledgements. The bytes of such a
+  // burst were copied during the wait before it.
   void on_acknowledged(std::uint64_t bytes, Ticks now, Ticks sample_time) {
-    open_bytes_ += bytes;
-    open_time_ += waited(now);
+    const Ticks wait = waited(now);
     lacks_since_.reset();
-    const double rate =
+    const bool is_in_burst =
+        longest_wait_ > sample_time && open_time_ + wait < longest_wait_ + longest_wait_ / 4;
+    if (open_time_ >= sample_time && !is_in_burst) {
+      std::shift_right(samples_.begin(), samples_.end(), 1);
+      open_bytes_ = open_time_ = longest_wait_ = 0;
+    }
+    open_bytes_ += bytes;
+    open_time_ += wait;
+    longest_wait_ = std::max(longest_wait_, wait);
+    samples_.front() =
         static_cast<double>(open_bytes_) / static_cast<double>(std::max(open_time_, sample_time));
-    samples_.front() = rate;
-    if (open_time_ < sample_time) return;
-    std::shift_right(samples_.begin(), samples_.end(), 1);
-    open_bytes_ = open_time_ = 0;
   }
 
   // The member's next acknowledgement may cover so many bytes.
@@ -48,6 +53,7 @@ class CopyRate {
   std::array<double, 5> samples_{};
   std::uint64_t open_bytes_ = 0;
   Ticks open_time_ = 0;
+  Ticks longest_wait_ = 0;
   std::uint64_t expected_bytes_ = 0;
   std::optional<Ticks> lacks_since_;
 };

@@ -316,6 +316,7 @@ void Replica::Impl::on(NodeId from, const Prepare& prepare) {
   if (rounds_to_abstain > 0) return;
   RecordNumber waits_for = core.journal.written();
   if (ballot > core.promised) {
+    if (!core.bully.is_happy()) core.stability[core.promised.id].on_failure();
     core.bully.on_promised(ballot);
     waits_for = promise(ballot);
   }

@@ -35,13 +35,13 @@ std::string part_of(std::uint64_t done, std::uint64_t all) {
 }  // namespace
 
 void CatchUp::on_step(const replication::Replica& replica, const storage::LogStore& store,
-                      const MemberStates& members) {
+                      service::SyncState state, Index committed) {
   const auto now = Clock::now();
   if (now - looked_ < looks_every) return;
   looked_ = now;
   if (replica.role() != replication::Role::leader) {
     behind_.clear();
-    return watch_self(replica, members);
+    return watch_self(replica, state, committed);
   }
   own_.reset();
   for (const auto& [id, member] : replica.tail_state().members().all()) {
@@ -75,9 +75,8 @@ void CatchUp::watch_member(NodeId id, const replication::Replica& replica, const
 }
 
 // How many bytes are still to come only the leader knows.
-void CatchUp::watch_self(const replication::Replica& replica, const MemberStates& members) {
+void CatchUp::watch_self(const replication::Replica& replica, service::SyncState state, Index committed) {
   const Index decided = replica.decided();
-  const service::SyncState state = members.own_state();
   if (!own_) {
     if (state == service::SyncState::behind)
       own_ = Own{.from = decided, .said = Clock::now(), .has_said = false};
@@ -88,7 +87,7 @@ void CatchUp::watch_self(const replication::Replica& replica, const MemberStates
     own_->said = Clock::now();
     own_->has_said = true;
     const Index done = decided - std::min(own_->from, decided);
-    const Index all = members.committed() - std::min(own_->from, members.committed());
+    const Index all = committed - std::min(own_->from, committed);
     log::info("this node is catching up: " + std::to_string(done) + " of " + std::to_string(all) +
               " entries, " + percent(done, all));
   }

@@ -9,8 +9,8 @@
 #include <optional>
 #include <string>
 
-#include "node/member_states.hpp"
 #include "replication/replica.hpp"
+#include "service/sync_state.hpp"
 #include "storage/log_store.hpp"
 
 namespace bellwether::node {
@@ -22,8 +22,9 @@ class CatchUp {
 
   explicit CatchUp(NodeId self) : self_(self) {}
 
-  void on_step(const replication::Replica& replica, const storage::LogStore& store,
-               const MemberStates& members);
+  // `state` is this member's own, and the cluster has committed the entries up to `committed`.
+  void on_step(const replication::Replica& replica, const storage::LogStore& store, service::SyncState state,
+               Index committed);
 
  private:
   using Clock = std::chrono::steady_clock;
@@ -39,7 +40,7 @@ class CatchUp {
   };
 
   void watch_member(NodeId id, const replication::Replica& replica, const storage::LogStore& store);
-  void watch_self(const replication::Replica& replica, const MemberStates& members);
+  void watch_self(const replication::Replica& replica, service::SyncState state, Index committed);
 
   NodeId self_;
   Clock::time_point looked_;
