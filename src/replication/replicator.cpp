@@ -97,7 +97,7 @@ void Replicator::on_accepted(NodeId from, const Accepted& accepted) {
   progress.on_accepted(accepted.durable_match, accepted.match, core_.log.last());
 }
 
-// The next acknowledgement covers what the member is syncing now, or else the next chunk.
+// The next acknowledgement covers what the member is syncing now, or else waits for the chunks that are in flight.
 void Replicator::measure_rate(Progress& progress, const Accepted& accepted) const {
   const Log& log = core_.log;
   const Index stored = std::min(accepted.durable_match, log.last());
@@ -105,9 +105,9 @@ void Replicator::measure_rate(Progress& progress, const Accepted& accepted) cons
   const Index before = progress.match > 0 ? progress.match : progress.next_at_start - 1;
   progress.copy_rate.on_acknowledged(log.estimated_bytes(before, stored), core_.now,
                                      core_.options.lag_tolerance);
-  const auto chunk_bytes =
-      std::min<std::uint64_t>(log.estimated_bytes(stored, log.last()), core_.options.chunk_bytes_max);
-  progress.copy_rate.expect(std::max(log.estimated_bytes(stored, accepted.match), chunk_bytes));
+  const auto sent_bytes =
+      std::min<std::uint64_t>(log.estimated_bytes(stored, log.last()), core_.options.window_bytes / 2);
+  progress.copy_rate.expect(std::max(log.estimated_bytes(stored, accepted.match), sent_bytes));
 }
 
 void Replicator::on_mismatch(NodeId from, const Mismatch& mismatch) {
@@ -270,6 +270,7 @@ void Replicator::end_round() {
     } else if (!progress.returned_at && core_.answers(id)) {
       progress.returned_at = core_.now;
     }
+    if (progress.match < core_.log.last()) progress.copy_rate.on_lacking(core_.now);
     const bool is_stuck = progress.match == progress.match_at_round && progress.match < core_.log.last();
     progress.match_at_round = progress.match;
     const bool lacks_room = progress.is_full || core_.without_kept_space.contains(id);

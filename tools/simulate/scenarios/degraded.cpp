@@ -116,7 +116,7 @@ void a_flapping_member_waits_ever_longer_for_the_lead(const Life& life) {
     stage.cluster.run_for(rounds(35));
   }
   stage.expect(stage.changes_since(start) == 3, "the member gets the leadership back only once");
-  stage.expect(stage.next_leader(140) == preferred, "the member leads once it is stable");
+  stage.expect(stage.next_leader(160) == preferred, "the member leads once it is stable");
 }
 
 }  // namespace
