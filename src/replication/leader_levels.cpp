@@ -67,6 +67,9 @@ std::string Leader::members_of_older_releases(std::uint32_t level) const {
   for (const auto& [id, member] : members) {
     const auto supported = core_.levels.of(id);
     if (id == core_.options.self || supported >= level) continue;
+    // A node may have given up its join, and the leader that knew its level may be gone. If it starts after all with an
+    // older release, it is refused like a downgraded member.
+    if (!supported && !member.votes && !member.stays_learner && !core_.answers(id)) continue;
     older += (older.empty() ? "" : "; ") + name_of(id) + " (" + member.address + ") " +
              (supported ? "runs an older release" : "has not said yet which release it runs");
   }
