@@ -101,7 +101,7 @@ void Replicator::on_accepted(NodeId from, const Accepted& accepted) {
 void Replicator::measure_rate(Progress& progress, const Accepted& accepted) const {
   const Log& log = core_.log;
   const Index stored = std::min(accepted.durable_match, log.last());
-  // What the member had before this leader sent anything says nothing about its rate.
+  // The entries that the member had before this leader sent any say nothing about its rate.
   const Index before = progress.match > 0 ? progress.match : progress.next_at_start - 1;
   progress.copy_rate.on_acknowledged(log.estimated_bytes(before, stored), core_.now,
                                      core_.options.lag_tolerance);

@@ -151,6 +151,19 @@ void check_disk(const MemberFacts& facts, const MemberStatus& member, Report& re
 void check_lag(const MemberFacts& facts, const MemberStatus& member, std::chrono::milliseconds age,
                Report& report) {
   if (!report.has_lasted(age, behind_after)) return;
+  // The leader cannot tell whether its own link or the member's is full, so the report blames neither.
+  if (!is_behind(facts, member) && !holds_producers_back(facts, member.id)) {
+    report.add({.kind = Kind::member_behind,
+                .summary = "commits have waited for the network between the leader and " + name_of(member) +
+                           " for " + age_in_words(age) + ", so the leader slows consumers down",
+                .advice =
+                    "Usually the leader's link is full. Use a faster link, or let consumers read from "
+                    "followers with --rack. Compare the traffic on both machines with their links' speed:",
+                .command = "sar -n DEV 1 5",
+                .member = member.id,
+                .age = age});
+    return;
+  }
   std::string effects = holds_producers_back(facts, member.id) ? ", so the leader slows producers down" : "";
   if (facts.vitals.consumers_limited_for == member.id)
     effects += "; commits wait for the link to it, so the leader slows consumers down";

@@ -164,6 +164,7 @@ TEST_F(Rules, TheMemberForWhichConsumersAreLimitedIsNamed) {
   facts.vitals.consumers_limited_for = NodeId{3};
   EXPECT_EQ(found(15s), "member-behind 3");
   EXPECT_THAT(first().summary, HasSubstr("slows consumers down"));
+  EXPECT_THAT(first().advice, HasSubstr("the leader's link"));
 }
 
 TEST_F(Rules, AMemberFlapsFromItsThirdFailureOn) {
