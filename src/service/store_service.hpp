@@ -86,6 +86,9 @@ class StoreService {
   // destroyed. No key is empty, so one_key("") stands for the sessions. Returns null if the grant may not
   // read the range.
   [[nodiscard]] Subscription watch(KeyRange range, const GrantPtr& grant, std::function<void()> changed);
+  // Returns the highest revision that a client can have heard of from this member. A follower relays the outcome of a
+  // write before its own store has the write.
+  virtual Revision known_revision() { return snapshot().revision(); }
   // Returns the revision up to which all watches have been notified. It lags the store while notifications are in progress.
   virtual Revision told_upto() const { return 0; }
   // A compaction may drop events while their watches wait to be woken. Within `changed` of such a watch, this

@@ -91,10 +91,13 @@ void WatchStream::on_message(std::string_view message) {
                                [this] { return requester(); });
 }
 
-// A watch from now on must not tell what its client was answered before, also if this member has not heard of that yet. All
-// requests take the same way, because their answers come in their order. Without a leader the watch begins with what there is.
+// Clients such as jetcd write without waiting for `created`, so a watch from now on starts at its arrival (WA2). A member
+// that is behind catches up first, or it would report old events. A progress report needs the latest revision, and all
+// requests take the same way, because their responses come in order. Without a leader the member's own store serves.
 void WatchStream::add_request(Ptr<WatchRequest> request) {
-  requests_.push_back(std::move(request));
+  requests_.push_back({std::move(request), std::nullopt});
+  if (shared_.service.sync_state() != service::SyncState::behind)
+    requests_.back().arrival = shared_.service.store()->known_revision();
   if (++requests_in_turn_ == requests_per_turn) pauses_.begin();
   with_store(Freshness::latest, [this](const auto& latest) {
     if (latest) return serve_request(*latest);
@@ -104,9 +107,10 @@ void WatchStream::add_request(Ptr<WatchRequest> request) {
 }
 
 void WatchStream::serve_request(const state::Store& store) {
-  const auto request = std::move(requests_.front());
+  const auto [request, arrival] = std::move(requests_.front());
   requests_.pop_front();
-  if (request->has_create_request()) create(request->create_request(), store);
+  if (request->has_create_request())
+    create(request->create_request(), store, arrival.value_or(store.revision()));
   if (request->has_cancel_request()) cancel(request->cancel_request().watch_id(), store.revision());
   if (request->has_progress_request()) {
     is_progress_asked_ = true;
@@ -133,10 +137,10 @@ std::string WatchStream::refuse(const WatchCreateRequest& request, const Watcher
 }
 
 // The client is told of the watch before it gets an event of it.
-void WatchStream::create(const WatchCreateRequest& request, const state::Store& store) {
+void WatchStream::create(const WatchCreateRequest& request, const state::Store& store, Revision arrival) {
   while (watchers_.contains(next_id_)) ++next_id_;
   const std::int64_t id = request.watch_id() != 0 ? request.watch_id() : next_id_;
-  Watcher watcher(request, id, store);
+  Watcher watcher(request, id, store, arrival);
   watcher.alarm = shared_.service.store()->watch(watcher.selection->keys(), grant_,
                                                  [this, id, life = std::weak_ptr(life_)] {
                                                    if (!life.expired()) on_change(id);
@@ -150,7 +154,8 @@ void WatchStream::create(const WatchCreateRequest& request, const state::Store& 
   }
   if (shared_.watches >= watches_max) return call_.finish(errors::too_many_requests);
   if (request.watch_id() == 0) ++next_id_;
-  send(response, id, store.revision());
+  // A client that loses the connection resumes such a watch at the revision of this response.
+  send(response, id, request.start_revision() > 0 ? store.revision() : std::min(arrival, store.revision()));
   if (watcher.reports_progress) set(report_timer_, progress_every, &WatchStream::report_progress);
   count(1, 0);
   line_up(id, watchers_.emplace(id, std::move(watcher)).first->second);

@@ -13,6 +13,7 @@
 #include <deque>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -60,6 +61,12 @@ class WatchStream : public grpc::Handler {
  private:
   using Watchers = std::map<std::int64_t, Watcher>;
 
+  struct Waiting {
+    Ptr<etcdserverpb::WatchRequest> request;
+    // The request has arrived at this revision. It is unknown at a member that is behind.
+    std::optional<Revision> arrival;
+  };
+
   // A timer that calls a function of the stream once, however often it is set meanwhile.
   struct Timer {
     asio::steady_timer timer;
@@ -75,7 +82,7 @@ class WatchStream : public grpc::Handler {
 
   void add_request(Ptr<etcdserverpb::WatchRequest> request);
   void serve_request(const state::Store& store);
-  void create(const etcdserverpb::WatchCreateRequest& request, const state::Store& store);
+  void create(const etcdserverpb::WatchCreateRequest& request, const state::Store& store, Revision arrival);
   // Returns why there can be no such watch, or nothing.
   std::string refuse(const etcdserverpb::WatchCreateRequest& request, const Watcher& watcher) const;
   void cancel(std::int64_t id, Revision revision, Revision compacted = 0);
@@ -97,7 +104,7 @@ class WatchStream : public grpc::Handler {
   const StepName name_ = StepName::current();
   Pauses pauses_;
   // These requests wait for the store, in their order.
-  std::deque<Ptr<etcdserverpb::WatchRequest>> requests_;
+  std::deque<Waiting> requests_;
   std::size_t requests_in_turn_ = 0;
   Watchers watchers_;
   std::int64_t next_id_ = 0;

@@ -149,11 +149,12 @@ Selection::Batch Selection::write(const std::vector<const state::Event*>& events
   return batch;
 }
 
-Watcher::Watcher(const WatchCreateRequest& request, std::int64_t id, const state::Store& store)
+Watcher::Watcher(const WatchCreateRequest& request, std::int64_t id, const state::Store& store,
+                 Revision arrival)
     : selection(std::make_shared<const Selection>(request, id)),
       reports_progress(request.progress_notify()),
       start_(static_cast<Revision>(std::max<std::int64_t>(request.start_revision(), 0))),
-      next_(start_ > 0 ? start_ : store.revision() + 1) {
+      next_(start_ > 0 ? start_ : arrival + 1) {
   add_changes(store, 0);
 }
 

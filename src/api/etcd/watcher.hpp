@@ -64,7 +64,8 @@ class Selection {
 class Watcher {
  public:
   // Without a revision in the request the watch begins behind the store's.
-  Watcher(const etcdserverpb::WatchCreateRequest& request, std::int64_t id, const state::Store& store);
+  Watcher(const etcdserverpb::WatchCreateRequest& request, std::int64_t id, const state::Store& store,
+          Revision arrival);
 
   // The range may have changed in this store behind the revision `told`. The watch has been given all earlier changes.
   void add_changes(const state::Store& store, Revision told);

@@ -33,6 +33,10 @@ std::optional<NodeId> MemberStore::outdated_member() const {
   return std::nullopt;
 }
 
+Revision MemberStore::known_revision() {
+  return std::max(engine_.replica().store().revision(), relay_.answered());
+}
+
 void MemberStore::read(Freshness freshness, OnStore done) {
   if (freshness == Freshness::latest) return reads_.read(std::move(done));
   if (freshness == Freshness::stale) return reads_.read_stale(relay_.answered(), std::move(done));

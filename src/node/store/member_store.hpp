@@ -51,6 +51,7 @@ class MemberStore : public service::StoreService {
     return watches_.add(std::move(range), std::move(changed));
   }
   std::optional<std::string_view> topic_of(PartitionId partition) const override;
+  Revision known_revision() override;
   Revision told_upto() const override { return watches_.told_upto(); }
   const state::Store* store_before_compaction() const override { return watches_.store_before_compaction(); }
 

@@ -38,6 +38,7 @@ class FakeStore : public StoreService {
     if (error) return done(tl::unexpected(*error));
     done(store);
   }
+  Revision known_revision() override { return own_copy.value_or(store).revision(); }
   void renew(const SessionId& session, OnRenewed done) override {
     if (error) return done(tl::unexpected(*error));
     done(store.sessions().find(session) != nullptr);

@@ -69,7 +69,7 @@ TEST_F(EtcdWatch, TellsEventsAsEtcdDoes) {
 }
 
 // A client that has put a key and watches from then on must not be told of that put, also by a member that lags behind.
-TEST_F(EtcdWatch, FromNowOnBeginsBehindWhatWasAnswered) {
+TEST_F(EtcdWatch, WaitsForTheLatestStoreIfThereIsALeader) {
   FakeCall call(*service, "/etcdserverpb.Watch/Watch");
   call.ask(create("a"));
   EXPECT_EQ(node.keys.asked, service::StoreService::Freshness::latest);
@@ -77,6 +77,21 @@ TEST_F(EtcdWatch, FromNowOnBeginsBehindWhatWasAnswered) {
   call.ask(create("b"));
   EXPECT_EQ(node.keys.asked, service::StoreService::Freshness::stale)
       << "without a leader it is what this member has";
+}
+
+// jetcd does not wait for `created`, and missed the put that was committed while its watch waited for the leader.
+TEST_F(EtcdWatch, FromNowOnBeginsAtItsArrivalUnlessTheMemberIsBehind) {
+  put("a");
+  node.keys.own_copy = node.keys.store;
+  put("b");
+  FakeCall call(*service, "/etcdserverpb.Watch/Watch");
+  call.ask(create("a", "z"));
+  const auto responses = call.take<WatchResponse>();
+  EXPECT_EQ(events_of(responses), "[0 created][0 b]");
+  EXPECT_EQ(responses.at(0).header().revision(), 2);
+  node.sync = service::SyncState::behind;
+  call.ask(create("a", "z"));
+  EXPECT_EQ(events_of(call.take<WatchResponse>()), "[1 created]");
 }
 
 TEST_F(EtcdWatch, BeginsInThePast) {
