@@ -17,7 +17,8 @@ void visit_check(Archive& archive, AnyCheck& check) {
           check.body, check.every_ms, check.timeout_ms, check.failures_before_critical,
           check.successes_before_passing, check.removes_after_ms, check.client);
   archive.additions(check.grpc_uses_tls, check.tls_skips_verify, check.tls_server_name,
-                    check.disables_redirects, check.tcp_uses_tls, check.failures_before_warning);
+                    check.disables_redirects, check.tcp_uses_tls, check.failures_before_warning,
+                    check.external_type, check.external_definition);
 }
 
 template <typename Archive, typename AnyService>

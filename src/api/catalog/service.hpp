@@ -56,6 +56,9 @@ struct Check {
   bool tcp_uses_tls = false;
   // So many failures in a row are a warning, until the check is critical. 0 means that there is no such stage.
   std::uint64_t failures_before_warning = 0;
+  // An external check shows these two as they were registered. The definition is a JSON object, or empty.
+  std::string external_type = {};
+  std::string external_definition = {};
 
   bool is_run_by_members() const { return kind == Kind::http || kind == Kind::tcp || kind == Kind::grpc; }
   friend bool operator==(const Check&, const Check&) = default;

@@ -60,11 +60,27 @@ class KeyQuestion : public Question {
   const KeyRange range_;
 };
 
+// Returns the range of the prefix, or of its nearest parent folder that has keys. The root is no such folder, because
+// every write would wake the query.
+KeyRange nearest_with_keys(const state::KeyTree& keys, std::string_view prefix) {
+  constexpr int parents_max = 8;
+  for (int count = 0; count < parents_max && prefix.size() > 1; ++count) {
+    const auto slash = prefix.rfind('/', prefix.size() - 2);
+    if (slash == std::string_view::npos || keys.summary_of_range(keys_with_prefix(prefix)).keys > 0) break;
+    prefix = prefix.substr(0, slash + 1);
+  }
+  return keys_with_prefix(prefix);
+}
+
 class PrefixQuestion : public Question {
  public:
   explicit PrefixQuestion(KvQuery query) : query_(std::move(query)), range_(keys_with_prefix(query_.key)) {}
 
-  std::vector<KeyRange> ranges(const state::Store&) const override { return {range_}; }
+  // Spring polls several prefixes in turn, and relies on the empty ones to return when a sibling changes (KV7). Only
+  // Bellwether's own clients ask for lines, and they would report a change for nothing.
+  std::vector<KeyRange> ranges(const state::Store& store) const override {
+    return {query_.lines ? range_ : nearest_with_keys(store.keys(), query_.key)};
+  }
   service::Need need() const override { return &range_; }
   Cost size(const state::Store& store) const override { return size_of(store.keys(), range_); }
   Answer answer(const state::Store& store) const override {

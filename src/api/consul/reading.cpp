@@ -125,7 +125,8 @@ void Reading::wait(const std::vector<KeyRange>& ranges) {
   const auto changed = [weak = weak_from_this()] {
     if (const auto self = weak.lock()) self->look_again();
   };
-  for (const KeyRange& range : ranges) watches_.push_back(service_.store()->watch(range, grant_, changed));
+  // Each look checks the permission. The range of an empty prefix may be wider than what the client may read.
+  for (const KeyRange& range : ranges) watches_.push_back(service_.store()->watch(range, nullptr, changed));
   set_timer(std::chrono::steady_clock::now() + with_random_part(manner_.wait));
 }
 

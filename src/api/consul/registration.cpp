@@ -49,6 +49,7 @@ class ObjectReader {
   void complain(const std::string& why, int status = 400) const {
     if (!complaint_) complaint_ = refuse(status, why);
   }
+  ObjectReader inner(const Json& object) const { return {object, complaint_}; }
   const Json* find(const char* name) const { return field_of(object_, name); }
   // Returns null if the field is absent, or if it is no object.
   const Json* find_object(const char* name) const {
@@ -296,6 +297,33 @@ catalog::Service external_node_in(const ObjectReader& fields) {
   return node;
 }
 
+// Returns the duration as Go prints it, such as 500ms or 1m0s.
+std::string go_duration(std::uint64_t ms) {
+  if (ms < 1'000) return std::to_string(ms) + "ms";
+  std::string text = ms >= 3'600'000 ? std::to_string(ms / 3'600'000) + "h" : "";
+  if (ms >= 60'000) text += std::to_string(ms / 60'000 % 60) + "m";
+  const std::string fraction = "." + std::to_string(1'000 + ms % 1'000).substr(1);
+  return text + std::to_string(ms / 1'000 % 60) + fraction.substr(0, fraction.find_last_not_of(".0") + 1) +
+         "s";
+}
+
+// No member runs an external check, but Terraform and consul-esm read its definition back. Consul omits empty fields.
+std::string definition_in(const ObjectReader& fields) {
+  Json kept;
+  for (const char* name :
+       {"HTTP", "Method", "Body", "TLSServerName", "TCP", "UDP", "GRPC", "H2PING", "OSService"}) {
+    if (std::string text = fields.text(name); !text.empty()) kept[name] = std::move(text);
+  }
+  for (const char* name : {"TLSSkipVerify", "DisableRedirects", "TCPUseTLS", "GRPCUseTLS", "H2PingUseTLS"}) {
+    if (fields.flag(name)) kept[name] = true;
+  }
+  for (const char* name : {"Interval", "Timeout", "DeregisterCriticalServiceAfter"}) {
+    if (const std::uint64_t ms = fields.ms(name, milliseconds(0)); ms > 0) kept[name] = go_duration(ms);
+  }
+  for (const auto& [name, value] : headers_in(fields)) kept["Header"][name].push_back(value);
+  return kept.is_null() ? "" : kept.dump(-1, ' ', false, Json::error_handler_t::replace);
+}
+
 void add_external_check(const ObjectReader& fields, std::vector<catalog::Registry::ExternalCheck>& checks) {
   Check check;
   check.kind = Check::Kind::external;
@@ -304,6 +332,9 @@ void add_external_check(const ObjectReader& fields, std::vector<catalog::Registr
   if (check.id.empty()) check.id = check.name;
   if (check.id.empty()) fields.complain("Missing check name");
   check.notes = fields.text("Notes");
+  check.external_type = fields.name("Type");
+  if (const Json* definition = fields.find_object("Definition"))
+    check.external_definition = definition_in(fields.inner(*definition));
   std::erase_if(checks, [&](const auto& earlier) { return earlier.check.check.id == check.id; });
   if (checks.size() == external_checks_max)
     return fields.complain("a registration has at most " + std::to_string(external_checks_max) +

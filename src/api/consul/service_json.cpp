@@ -45,6 +45,7 @@ struct ShownCheck {
   std::string_view output;
   const catalog::Service* service = nullptr;  // null: a check of the member itself
   std::string_view type;
+  std::string_view definition = {};
   Revision created = 1;
   Revision modified = 1;
 };
@@ -56,7 +57,7 @@ std::string shown_json(const ShownCheck& check) {
   writer.text("ServiceID", check.service == nullptr ? "" : check.service->id);
   writer.text("ServiceName", check.service == nullptr ? "" : check.service->name);
   writer.raw("ServiceTags", check.service == nullptr ? "[]" : tags_json(*check.service));
-  writer.word("Type", check.type).raw("Definition", "{}");
+  writer.text("Type", check.type).raw("Definition", check.definition.empty() ? "{}" : check.definition);
   writer.number("CreateIndex", check.created).number("ModifyIndex", check.modified).close_object();
   return text_of(writer);
 }
@@ -117,7 +118,8 @@ std::string check_json(const Instance& instance, std::size_t at) {
                      .notes = check.notes,
                      .output = state.finding.output,
                      .service = &instance.service,
-                     .type = name_of(check.kind),
+                     .type = check.external_type.empty() ? name_of(check.kind) : check.external_type,
+                     .definition = check.external_definition,
                      .created = state.created,
                      .modified = state.modified});
 }

@@ -57,6 +57,18 @@ TEST_F(ExternalTest, ChecksHaveTheStatusThatWasLastRegistered) {
   EXPECT_THAT(passing(), ElementsAre("rds"));
 }
 
+TEST_F(ExternalTest, ACheckKeepsItsTypeAndDefinition) {
+  const std::string check = R"(,"Check":{"Name":"up","ServiceID":"db","Type":"http","Definition":)";
+  add(db + check +
+      R"({"http":"http://rds/","TCP":"","Header":{"A":["b"]},"Interval":"60s","Timeout":1500000000}})");
+  EXPECT_THAT(whole(get("/v1/health/checks/db")),
+              HasSubstr(R"("Type":"http","Definition":{"HTTP":"http://rds/","Header":{"A":["b"]},)"
+                        R"("Interval":"1m0s","Timeout":"1.5s"})"));
+  add(db + check + R"({"Interval":"10s"}})");
+  EXPECT_THAT(listed("health/checks/db", "/Definition/Interval"), ElementsAre("10s"));
+  EXPECT_EQ(add(db + check + R"({"Interval":"soon"}})").status, 400);
+}
+
 TEST_F(ExternalTest, ANewAddressWakesQueriesUnlessTheUpdateIsSkipped) {
   for (const std::string call : {"/v1/catalog/nodes", "/v1/catalog/service/db", "/v1/health/service/db"}) {
     add(db);

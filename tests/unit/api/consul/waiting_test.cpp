@@ -35,6 +35,29 @@ TEST_F(WaitingTest, AQueryWaitsForItsOwnKeysAlone) {
   EXPECT_TRUE(node.keys.watches.back().expired());
 }
 
+// Spring polls its prefixes in turn, and waited 55 s at each empty one before it saw a changed setting.
+TEST_F(WaitingTest, AnEmptyPrefixFollowsItsNearestParentWithKeys) {
+  put("/v1/kv/team/config/shop/greeting", "1");
+  grant = std::make_shared<const access::Grant>(*access::Grant::read("shop get=team/config/shared/"));
+  const auto response = wait_for("/v1/kv/team/config/shared/test/?recurse&index=2");
+  grant = nullptr;
+  put("/v1/kv/team/other", "1");
+  EXPECT_EQ(response->status, 0);
+  put("/v1/kv/team/config/shop/greeting", "2");
+  EXPECT_EQ(response->status, 404);
+  EXPECT_EQ(header(*response, "X-Consul-Index"), "4");
+}
+
+TEST_F(WaitingTest, OtherQueriesIgnoreTheirSiblings) {
+  put("/v1/kv/config/shop/greeting", "1");
+  for (const std::string target :
+       {"config/shop/?recurse", "config/none?raw", "config/none/?recurse&lines", "none/?keys"}) {
+    const auto response = wait_for("/v1/kv/" + target + "&index=2");
+    put("/v1/kv/config/other", target);
+    EXPECT_EQ(response->status, 0) << target;
+  }
+}
+
 TEST_F(WaitingTest, ADeletionEndsTheWaiting) {
   put("/v1/kv/a", "1");
   const auto response = wait_for("/v1/kv/a?index=2");
