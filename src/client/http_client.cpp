@@ -10,6 +10,7 @@
 #include "client/routes.hpp"
 #include "transport/backoff.hpp"
 #include "transport/coroutine.hpp"
+#include "transport/same_address.hpp"
 
 namespace bellwether::client {
 namespace {
@@ -41,6 +42,18 @@ HttpVerdict verdict_on_attempt(const Result<MemberResponse>& answer, bool is_sen
   const bool is_turned_away = answer.error().code == std::errc::operation_not_permitted ||
                               answer.error().code == std::errc::resource_unavailable_try_again;
   return is_sent && !is_turned_away ? HttpVerdict::in_doubt : HttpVerdict::not_done;
+}
+
+// Returns the id in a response of /v1/status, and then those from before a restore or a recovery. A refusal has none.
+std::vector<std::string> cluster_ids_in(const std::string& body) {
+  try {
+    const auto status = nlohmann::json::parse(body);
+    auto ids = status.value("former", std::vector<std::string>());
+    ids.insert(ids.begin(), status.at("cluster").get<std::string>());
+    return ids;
+  } catch (const nlohmann::json::exception&) {
+    return {};
+  }
 }
 
 }  // namespace
@@ -162,8 +175,9 @@ asio::awaitable<HttpClient::Outcome> HttpClient::call(HttpCall call, HttpTerms t
       if (is_final) co_return tl::unexpected(std::move(failed));
     }
     if (refused_login) failed.error = *refused_login;
-    const bool is_last_round =
-        round_timeout_ && !(is_login_pending && Clock::now() - began < *round_timeout_);
+    const bool is_last_round = round_timeout_
+                                   ? !(is_login_pending && Clock::now() - began < *round_timeout_)
+                                   : terms.ends_if_all_refuse && !was_one_silent && !is_login_pending;
     if (refused_login || is_last_round || !terms.only_at.empty() || is_over()) break;
     tell_waiting(failed.error.what);
     if (was_one_silent) silent_after = std::min(2 * silent_after, silent_after_max);
@@ -224,8 +238,29 @@ asio::awaitable<Result<HttpAnswer>> HttpClient::prepare(Line& line, bool greets,
   // A node that has not joined yet knows nobody.
   const auto all =
       answer && answer->status == 200 ? addresses_of_peers(answer->body) : std::vector<std::string>();
-  if (!all.empty() && !round_timeout_) members_.learn_all(all);
+  if (round_timeout_ || all.empty()) co_return answer;
+  const std::string& dialled = line.connection.address();
+  const bool is_listed = std::ranges::any_of(
+      all, [&](const std::string& peer) { return transport::is_same_address(peer, dialled); });
+  if (!members_.cluster().empty() || (members_.is_seed(dialled) && !is_listed)) {
+    Result<void> checked = co_await check_cluster(line, within);
+    if (!checked) co_return tl::unexpected(std::move(checked.error()));
+  }
+  members_.learn_all(all);
   co_return answer;
+}
+
+// Behind a tunnel, an advertised address such as 127.0.0.1:8001 may lead to another cluster, whose locks mean nothing.
+asio::awaitable<Result<void>> HttpClient::check_cluster(Line& line, milliseconds within) {
+  const HttpCall question{.target = "/v1/status"};
+  const Result<HttpAnswer> answer = co_await line.connection.ask(question, within);
+  if (!answer) co_return tl::unexpected(answer.error());
+  const std::vector<std::string> ids = cluster_ids_in(answer->body);
+  const std::string& dialled = line.connection.address();
+  if (!ids.empty() && members_.is_seed(dialled)) members_.expect_cluster(ids.front());
+  if (ids.empty() || std::ranges::count(ids, members_.cluster()) > 0) co_return Result<void>();
+  co_return failure(std::errc::host_unreachable,
+                    "from this machine " + dialled + " leads to another cluster");
 }
 
 asio::awaitable<void> HttpClient::watch(std::string address) {

@@ -46,6 +46,8 @@ struct HttpTerms {
   std::string only_at = {};
   // If this returns true for a response, its server does not know the call, and the next member is asked.
   std::function<bool(const MemberResponse&)> is_unsupported = {};
+  // If true, the call ends after a round in which every member has refused it, because the caller retries by itself.
+  bool ends_if_all_refuse = false;
 };
 
 // Returns the terms of a query that waits at this member for a change. If the query fails, the caller reads
@@ -127,6 +129,7 @@ class HttpClient : public std::enable_shared_from_this<HttpClient> {
 
   asio::awaitable<Result<MemberResponse>> attempt_at(std::string address, Attempt& attempt);
   asio::awaitable<Result<HttpAnswer>> prepare(Line& line, bool greets, std::chrono::milliseconds within);
+  asio::awaitable<Result<void>> check_cluster(Line& line, std::chrono::milliseconds within);
   asio::awaitable<void> watch(std::string address);
   asio::awaitable<void> probe(std::string address, std::chrono::milliseconds within);
   std::unique_ptr<Line> take_line(const std::string& address);

@@ -11,7 +11,9 @@
 #include <utility>
 #include <variant>
 
+#include "base/random_name.hpp"
 #include "client/connection_login.hpp"
+#include "client/http_client.hpp"
 #include "client/request.hpp"
 #include "ctl/access/connection_drain.hpp"
 #include "ctl/access/user_of_connection.hpp"
@@ -37,6 +39,7 @@ constexpr std::size_t relayed_at_once = 64 * 1024;
 constexpr std::chrono::milliseconds lingers{
     2000};  // for a client that still sends when it has its last answer
 constexpr std::chrono::milliseconds accepts_again_after{100};
+constexpr std::chrono::seconds members_asked_every{5};
 
 bool leads_to(const std::string& member, std::uint16_t own_port) {
   const auto address = transport::parse_address(member);
@@ -45,17 +48,21 @@ bool leads_to(const std::string& member, std::uint16_t own_port) {
 
 class Relay : public std::enable_shared_from_this<Relay> {
  public:
-  Relay(tcp::socket client, const Options& options)
-      : client_(std::move(client)), member_(client_.get_executor()), options_(options) {
+  Relay(tcp::socket client, const Options& options, client::Members& members)
+      : client_(std::move(client)), member_(client_.get_executor()), options_(options), members_(members) {
     transport::set_stream_options(client_.socket());
   }
 
   asio::awaitable<void> run() {
     std::string why = "no member is named";
-    for (const std::string& address : options_.members) {
+    // Other connections change the order meanwhile.
+    const std::vector<std::string> candidates = members_.candidates();
+    for (const std::string& address : candidates) {
+      if (leads_to(address, options_.port)) continue;
       std::string target = address;
       why = co_await reach(std::move(target));
       if (why.empty()) break;
+      members_.doubt(address);
     }
     if (!why.empty()) {
       co_await refuse(std::move(why));
@@ -165,12 +172,24 @@ class Relay : public std::enable_shared_from_this<Relay> {
   Stream client_;
   Stream member_;
   const Options& options_;
+  client::Members& members_;
   bool speaks_packets_ = false;
   client::ConnectionLogin login_;
   ConnectionDrain drain_{[this] { return login_.is_outdated(); }};
 };
 
-asio::awaitable<void> serve(tcp::acceptor& acceptor, const Options& options) {
+// As a side effect of any call, the client learns all members, and puts those last that do not respond.
+asio::awaitable<void> follow_members(std::shared_ptr<client::HttpClient> http) {
+  const client::Cancellation never;
+  const client::HttpCall call{.target = "/v1/status/leader"};
+  while (true) {
+    client::HttpTerms terms;
+    co_await http->call(call, std::move(terms));
+    co_await client::pause_for(members_asked_every, never);
+  }
+}
+
+asio::awaitable<void> serve(tcp::acceptor& acceptor, const Options& options, client::Members& members) {
   while (true) {
     tcp::socket client(acceptor.get_executor());
     const auto [error] = co_await acceptor.async_accept(client, as_result);
@@ -182,7 +201,7 @@ asio::awaitable<void> serve(tcp::acceptor& acceptor, const Options& options) {
     transport::set_close_on_exec(client);
     std::error_code unknown;
     if (!is_of_own_user(client.remote_endpoint(unknown), client.local_endpoint(unknown))) continue;
-    auto relay = std::make_shared<Relay>(std::move(client), options);
+    auto relay = std::make_shared<Relay>(std::move(client), options, members);
     auto run = [relay] { return relay->run(); };
     transport::start_coroutine(acceptor.get_executor(), std::move(run), [](const std::exception_ptr&) {});
   }
@@ -197,6 +216,7 @@ int run_proxy(const Options& options) {
     if (leads_to(member, options.port))
       return not_done("the proxy itself would listen at " + member +
                       ": name a member by --clusterip, or another port by --port");
+  client::Members members(options.members);
   asio::io_context io(1);
   tcp::acceptor acceptor(io);
   const tcp::endpoint own(asio::ip::address_v4::loopback(), options.port);
@@ -211,7 +231,11 @@ int run_proxy(const Options& options) {
   const int shown =
       print("http://127.0.0.1:" + port + "/ leads to the cluster, for this user's programs only\n");
   if (shown != 0) return shown;
-  transport::start_coroutine(io.get_executor(), serve(acceptor, options), [](const std::exception_ptr&) {});
+  auto http = std::make_shared<client::HttpClient>(io.get_executor(), members, random_number());
+  transport::start_coroutine(io.get_executor(), follow_members(std::move(http)),
+                             [](const std::exception_ptr&) {});
+  transport::start_coroutine(io.get_executor(), serve(acceptor, options, members),
+                             [](const std::exception_ptr&) {});
   io.run();
   return 0;
 }

@@ -10,6 +10,7 @@
 #include <exception>
 #include <utility>
 
+#include "base/random_name.hpp"
 #include "client/http_client.hpp"
 
 namespace bellwether::ctl {
@@ -53,10 +54,14 @@ HeldKey::HeldKey(const Options& options, const Signals& signals)
 // session is to be renewed.
 asio::awaitable<Result<client::HttpAnswer>> HeldKey::send(client::HttpCall call, milliseconds held) const {
   const auto executor = co_await asio::this_coro::executor;
-  const auto http = client::HttpClient::for_one_round(executor, members_, options_.timeout);
-  client::HttpTerms terms{.until = std::chrono::steady_clock::now() + patience()};
+  // The first call waits for the named members alone. Later ones learn the others, and leave a member that hangs.
+  const auto http = has_reached_cluster_
+                        ? std::make_shared<client::HttpClient>(executor, members_, random_number())
+                        : client::HttpClient::for_one_round(executor, members_, options_.timeout);
+  client::HttpTerms terms{.until = std::chrono::steady_clock::now() + patience(), .ends_if_all_refuse = true};
   if (held > milliseconds(0)) terms = client::terms_of_waiting(members_.candidates().front(), held, {});
   client::HttpClient::Outcome served = co_await http->call(std::move(call), std::move(terms));
+  has_reached_cluster_ = has_reached_cluster_ || served;
   if (served) co_return client::HttpAnswer(*std::move(served));
   co_return std::move(served.error().last);
 }

@@ -1,5 +1,5 @@
 // ctl/jobs/held_key.hpp: the lock of `bellwetherctl lock`. Its calls are those of client::KeyLock, which says what they do.
-// Here they go to the named members alone, wait for their answers, and give way to a signal.
+// Here they go to any member, wait for their responses, and give way to a signal.
 // Errors:  those of client::KeyLock, a signal, or a member does not answer.
 // Threads: one.
 #pragma once
@@ -54,6 +54,7 @@ class HeldKey {
   const Signals* signals_;
   // The member that answered last is the first.
   mutable client::Members members_;
+  mutable bool has_reached_cluster_ = false;
   client::KeyLock lock_;
 };
 
