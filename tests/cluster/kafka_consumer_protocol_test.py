@@ -48,6 +48,13 @@ class ConsumerProtocol(BackupTest):
         for node in self.cluster.nodes:
             self.assertRegex(str(call(node, "GET", "groups/billing")), "first.*second")
 
+    def test_a_heartbeat_returns_no_member_id(self) -> None:
+        """librdkafka took the first byte of a restored cluster's epoch for a part of the id, and joined ever again."""
+        self.start()
+        self.consumer("first").wait_for(4).send()
+        response = self.kafka.receive()
+        self.assertEqual((0, None), (response["error"], response["member"]))
+
     def test_a_silent_member_and_one_that_does_not_revoke_are_removed(self) -> None:
         self.start(1, "--consumer-session-timeout", "3s")
         stuck = self.consumer("stuck", rebalance_ms=100).wait_for(4)

@@ -82,10 +82,10 @@ class KafkaMembers(WithClients):
         self.assertEqual({leader.port, other.port}, {port for _, port in self.brokers(client)})
         [part] = client.describe()["parts"]
         self.assertEqual((leader.id, [stopped.id]), (part["replicas"][0], part["offline"]))
-        # A transactional producer of librdkafka hung once its former coordinator was no longer listed.
+        # librdkafka was once told of stopped members, too, and waited for them when it listed the groups.
         librdkafka = self.connect(other)
         librdkafka.ask(API_VERSIONS, 3, software="confluent-kafka-python")
-        self.assertEqual(3, len(self.brokers(librdkafka)))
+        self.assertEqual(2, len(self.brokers(librdkafka)))
 
         records = batch([bytes(500_000)])
         producer = self.connect(leader, "messages")
@@ -103,3 +103,13 @@ class KafkaMembers(WithClients):
         self.cluster.wait_until_whole(2)
         self.assertEqual([("gate", 9001), ("gate", 9002)], self.brokers(self.connect(first)))
         self.assertEqual([("127.0.0.1", first.port), ("127.0.0.1", second.port)], self.brokers(self.connect(second)))
+
+    def test_clients_outside_are_not_told_the_inside_address_of_a_member_that_has_not_connected(self) -> None:
+        """A client kept that address of a joining node, and could not use it when it became the leader."""
+        first, _, third = (self.cluster.add_node("--advertise-outside", f"gate:{port}") for port in (1, 2, 3))
+        self.cluster.wait_until_whole(3)
+        third.kill()
+        first.kill()
+        first.start()
+        self.cluster.wait_until_serving()
+        self.assertEqual([("gate", 1), ("gate", 2)], self.brokers(self.connect(first)))

@@ -52,6 +52,26 @@ class WithTransactions(ClusterTest):
 class KafkaTransactions(SharedClusterTest, WithTransactions):
     node_flags = ("--rebalance-delay", "0")
 
+    def test_librdkafka_is_woken_by_a_close_only_if_its_offsets_fail_to_come(self) -> None:
+        """After a rolling restart it waited for a discarded coordinator, until some connection closed."""
+        def add_offsets(suffix: str, software: str = "librdkafka") -> Transactor:
+            producer = self.start_producer(1, suffix)
+            producer.kafka.ask(API_VERSIONS, 3, software=software)
+            self.assertEqual(0, producer.kafka.ask(ADD_OFFSETS_TO_TXN, 0, group=self.name, **producer.name)["error"])
+            return producer
+        self.assertEqual(0, self.twin_of(quick := add_offsets("quick")).stage(self.name, self.name, 1))
+        self.assertEqual(0, (aborting := add_offsets("aborting")).end(False))
+        java, slow = add_offsets("java", "apache-kafka-java"), add_offsets("slow")
+        group_coordinator = self.twin_of(slow)
+        self.assertIsNone(slow.kafka.receive_frame())
+        self.assertEqual([0, 0, 0], [quick.end(True), aborting.init(), java.end(True)])
+        reconnected = self.twin_of(slow)
+        self.assertEqual([0, 0], [group_coordinator.stage(self.name, self.name, 2), reconnected.end(True)])
+        # A close in each transaction once made the slow producer back off for up to 10 s.
+        slow = add_offsets("slow")
+        self.assertIsNone(add_offsets("other").kafka.receive_frame())
+        self.assertEqual(0, slow.end(True))
+
     def each_call(self, producer: Transactor, version: int) -> list[int]:
         """Runs a whole transaction, and returns the error codes. A call uses its last version if that is lower."""
         ask, name = producer.kafka.ask, producer.name

@@ -109,7 +109,7 @@ void write_brokers(Wire& io, const ClusterView& view, bool with_racks) {
   io.field(brokers);
 }
 
-ClusterView view_of(const RequestContext& context, bool lists_absent_members) {
+ClusterView view_of(const RequestContext& context) {
   const service::TopicService& topics = *context.service().logs();
   const auto leadership = topics.leadership();
   const StatusAnswer status = std::get<StatusAnswer>(context.service().status());
@@ -117,6 +117,8 @@ ClusterView view_of(const RequestContext& context, bool lists_absent_members) {
   auto& [replica_nodes, isr_nodes, offline_replicas] = view.replicas;
   view.cluster_id = status.cluster;
   view.leader_epoch = leadership.epoch;
+  const bool is_outside =
+      !context.client().is_inside && !topics.state_of(leadership.self).outside_address.empty();
   for (const MemberStatus& member : status.members) {
     const auto state = topics.state_of(member.id);
     const auto address = transport::parse_address(broker_address(context, member, state));
@@ -125,7 +127,9 @@ ClusterView view_of(const RequestContext& context, bool lists_absent_members) {
     if (!state.rack.empty()) broker.rack = state.rack;
     const bool leads = member.id == leadership.leader;
     if (leads) view.leader = broker;
-    if (leads || lists_absent_members || is_broker(member, state, leadership) || status.members.size() == 1)
+    // A member tells its outside address only when it connects, and a client would keep the inside one for minutes.
+    const bool lacks_address = is_outside && state.outside_address.empty() && !state.is_in_sync;
+    if (leads || (is_broker(member, state, leadership) && !lacks_address) || status.members.size() == 1)
       view.brokers.push_back(broker);
     if (!member.vote && !leads) continue;
     replica_nodes.insert(leads ? replica_nodes.begin() : replica_nodes.end(), broker.node_id);

@@ -53,8 +53,7 @@ struct ClusterView {
 void write_brokers(Wire& io, const ClusterView& view, bool with_racks);
 
 // Returns the view with addresses that the request's client can reach. The node must be a cluster member.
-// With `lists_absent_members`, stopped and silent nodes stay among the brokers.
-ClusterView view_of(const RequestContext& context, bool lists_absent_members = false);
+ClusterView view_of(const RequestContext& context);
 
 // Calls `then` once, possibly at once. It passes true when a majority has confirmed a leader and this node
 // has everything committed before (KA11), and false after a failure or limits::leader_timeout. After false

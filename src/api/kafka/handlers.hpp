@@ -10,6 +10,8 @@
 
 namespace bellwether::kafka {
 
+class AwaitedOffsets;
+
 // Adds SaslHandshake and SaslAuthenticate. `keyring` is null if the cluster is not secured.
 void add_sasl_apis(ApiTable& apis, std::shared_ptr<const access::Keyring> keyring);
 void add_metadata(ApiTable& apis);
@@ -17,7 +19,7 @@ void add_produce(ApiTable& apis);
 void add_fetch(ApiTable& apis, const asio::any_io_executor& executor);
 void add_list_offsets(ApiTable& apis);
 // Adds InitProducerId, AddPartitionsToTxn, AddOffsetsToTxn and EndTxn.
-void add_transaction_apis(ApiTable& apis);
+void add_transaction_apis(ApiTable& apis, const std::shared_ptr<AwaitedOffsets>& awaited);
 
 // Every node serves the following admin APIs, and forwards changes to the leader.
 // Adds CreateTopics, DeleteTopics, CreatePartitions and DeleteRecords.

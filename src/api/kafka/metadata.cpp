@@ -163,10 +163,7 @@ class Metadata : public std::enable_shared_from_this<Metadata> {
 
   void count_down() {
     if (--awaited_ > 0) return;
-    // Recent librdkafka discards a broker that is not listed, but keeps it as a group's coordinator, and then hangs in
-    // send_offsets_to_transaction(). Releases that lack version 12 never discard a broker (KA2).
-    const bool lists_absent_members = context_->client().is_librdkafka && context_->version().number >= 12;
-    MetadataResponse response{view_of(*context_, lists_absent_members), {}};
+    MetadataResponse response{view_of(*context_), {}};
     context_->client().knows_brokers = true;
     if (request_.include_cluster_authorized_operations)
       response.cluster_authorized_operations = operations::on_cluster(context_->grant());

@@ -120,6 +120,7 @@ class RequestContext : public std::enable_shared_from_this<RequestContext> {
 
   service::Service& service() const { return service_; }
   const asio::any_io_executor& executor() const { return executor_; }
+  const std::weak_ptr<Connection>& connection() const { return connection_; }
   Client& client() const { return *client_; }
   const service::GrantPtr& grant() const { return client_->grant; }
   std::string_view client_id() const { return header_.client_id; }

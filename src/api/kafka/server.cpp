@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "api/kafka/api_table.hpp"
+#include "api/kafka/awaited_offsets.hpp"
 #include "api/kafka/groups/group_apis.hpp"
 #include "api/kafka/handlers.hpp"
 #include "api/kafka/session.hpp"
@@ -29,14 +30,15 @@ Server::Server(service::Service& service, const asio::any_io_executor& executor,
   add_describe_quorum(apis);
   add_metadata(apis);
   add_produce(apis);
-  add_transaction_apis(apis);
+  const auto awaited_offsets = std::make_shared<AwaitedOffsets>();
+  add_transaction_apis(apis, awaited_offsets);
   add_transaction_admin_apis(apis);
   add_fetch(apis, executor);
   add_list_offsets(apis);
   add_group_apis(apis, runtime_);
   add_consumer_heartbeat(apis, runtime_);
   add_consumer_describe(apis, runtime_);
-  add_offset_apis(apis, runtime_);
+  add_offset_apis(apis, runtime_, awaited_offsets);
   add_group_admin_apis(apis, runtime_);
   service.offer_group_members(runtime_);
   runtime_->start();

@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "api/kafka/awaited_offsets.hpp"
 #include "api/kafka/groups/group_apis.hpp"
 #include "api/kafka/handlers.hpp"
 #include "base/random_name.hpp"
@@ -150,15 +151,19 @@ struct AddOffsetsToTxnRequest {
 };
 using AddOffsetsToTxnResponse = ProducerResponse<Api::never>;
 
-void add_offsets_to_txn(const ContextPtr& context, AddOffsetsToTxnRequest request) {
+void add_offsets_to_txn(const std::shared_ptr<AwaitedOffsets>& awaited, const ContextPtr& context,
+                        AddOffsetsToTxnRequest request) {
   if (why_id_is_refused(context->grant(), request.producer.transactional_id))
     return context->respond(AddOffsetsToTxnResponse{Code::transactional_id_authorization_failed});
   if (service::refuse(context->grant(), access::Right::read))
     return context->respond(AddOffsetsToTxnResponse{Code::group_authorization_failed});
   const txn::Request add = request.producer.request_to(TxnAction::add, *context);
-  context->service().logs()->transact(add, context->grant(), [context](const Transacted& result) {
-    context->respond(AddOffsetsToTxnResponse{transaction_code_of(result, context->version().number >= 2)});
-  });
+  context->service().logs()->transact(
+      add, context->grant(), [awaited, context, id = add.id](const Transacted& result) {
+        const Code code = transaction_code_of(result, context->version().number >= 2);
+        if (code == Code::none) awaited->expect(*context, id);
+        context->respond(AddOffsetsToTxnResponse{code});
+      });
 }
 
 // ---- EndTxn
@@ -174,9 +179,11 @@ struct EndTxnRequest {
 };
 using EndTxnResponse = ProducerResponse<5>;
 
-void end_txn(const ContextPtr& context, EndTxnRequest request) {
+void end_txn(const std::shared_ptr<AwaitedOffsets>& awaited, const ContextPtr& context,
+             EndTxnRequest request) {
   if (why_id_is_refused(context->grant(), request.producer.transactional_id))
     return context->respond(EndTxnResponse{Code::transactional_id_authorization_failed});
+  awaited->forget(request.producer.transactional_id);
   txn::Request end =
       request.producer.request_to(request.committed ? TxnAction::commit : TxnAction::abort, *context);
   end.is_version_2 = context->version().number >= 5;
@@ -235,7 +242,7 @@ Code transaction_code_of(const Transacted& result, bool knows_fenced) {
   return Code::not_coordinator;
 }
 
-void add_transaction_apis(ApiTable& apis) {
+void add_transaction_apis(ApiTable& apis, const std::shared_ptr<AwaitedOffsets>& awaited) {
   apis.add<InitProducerIdRequest>(
       {.api_key = 22, .name = "InitProducerId", .max_version = 5, .flexible_from = 2, .updates_seen = true},
       init_producer_id);
@@ -247,9 +254,10 @@ void add_transaction_apis(ApiTable& apis) {
                                       add_partitions_to_txn);
   apis.add<AddOffsetsToTxnRequest>(
       {.api_key = 25, .name = "AddOffsetsToTxn", .max_version = 4, .flexible_from = 3, .updates_seen = true},
-      add_offsets_to_txn);
+      std::bind_front(&add_offsets_to_txn, awaited));
   apis.add<EndTxnRequest>(
-      {.api_key = 26, .name = "EndTxn", .max_version = 5, .flexible_from = 3, .updates_seen = true}, end_txn);
+      {.api_key = 26, .name = "EndTxn", .max_version = 5, .flexible_from = 3, .updates_seen = true},
+      std::bind_front(&end_txn, awaited));
 }
 
 }  // namespace bellwether::kafka

@@ -70,7 +70,6 @@ struct ConsumerHeartbeatResponse {
 
   Code error_code = Code::none;
   std::optional<std::string> error_message = {};
-  std::optional<std::string> member_id = {};
   std::int32_t member_epoch = 0;
   std::optional<std::vector<PartitionsByTopicId>> assignment = {};
 
@@ -78,7 +77,9 @@ struct ConsumerHeartbeatResponse {
     io.constant(std::int32_t{0});  // throttle_time_ms
     io.field(error_code);
     io.field(error_message);
-    io.field(member_id);
+    // Clients choose their own id. librdkafka would read this one up to the next zero byte, and so take a part of a
+    // restored cluster's large epoch for it.
+    io.constant(std::optional<std::string>());  // member_id
     io.field(member_epoch);
     io.constant(heartbeat_interval_ms);
     // A byte says whether a nullable struct follows (KIP-893).

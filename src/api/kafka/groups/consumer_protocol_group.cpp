@@ -166,10 +166,10 @@ void ConsumerProtocolGroup::heartbeat(const ConsumerHeartbeatRequest& request, R
     return environment_.defer(std::move(heartbeat.respond), std::move(refusal));
   const bool is_static = known != nullptr && known->instance_id;
   if (heartbeat.epoch == ConsumerHeartbeatRequest::leave_epoch || (heartbeat.epoch < 0 && !is_static)) {
-    after_stored_.emplace_back(
-        writes_begun_ + 1, [left = std::move(heartbeat), id = found->first](Code code) {
-          left.respond({.error_code = code, .member_id = id, .member_epoch = left.epoch});
-        });
+    after_stored_.emplace_back(writes_begun_ + 1,
+                               [left = std::move(heartbeat), id = found->first](Code code) {
+                                 left.respond({.error_code = code, .member_epoch = left.epoch});
+                               });
     remove(found);
     return;
   }
@@ -333,17 +333,14 @@ void ConsumerProtocolGroup::release(const std::vector<OwnedPartition>& partition
 // The response is built in a step of its own, because one write may complete a thousand heartbeats (CA1).
 void ConsumerProtocolGroup::respond_if_stored(Member& member) {
   if (!member.pending || member.awaited_write > writes_begun_ - (in_flight_ ? 1 : 0)) return;
-  environment_.responses.emplace_back([respond = std::move(member.pending->respond), record = member.record,
-                                       topics = environment_.topics()] {
-    if (record->has_left)
-      return respond(
-          {.member_id = record->member_id, .member_epoch = ConsumerHeartbeatRequest::static_leave_epoch});
-    std::vector<PartitionsByTopicId> assignment;
-    for (auto& [topic, indexes] : topics->by_topic(record->assigned_ids()))
-      assignment.push_back({topic->id, std::move(indexes)});
-    respond(
-        {.member_id = record->member_id, .member_epoch = record->epoch, .assignment = std::move(assignment)});
-  });
+  environment_.responses.emplace_back(
+      [respond = std::move(member.pending->respond), record = member.record, topics = environment_.topics()] {
+        if (record->has_left) return respond({.member_epoch = ConsumerHeartbeatRequest::static_leave_epoch});
+        std::vector<PartitionsByTopicId> assignment;
+        for (auto& [topic, indexes] : topics->by_topic(record->assigned_ids()))
+          assignment.push_back({topic->id, std::move(indexes)});
+        respond({.member_epoch = record->epoch, .assignment = std::move(assignment)});
+      });
   member.pending.reset();
 }
 

@@ -22,6 +22,8 @@
 
 namespace bellwether::kafka {
 
+class AwaitedOffsets;
+
 using RuntimePtr = std::shared_ptr<CoordinatorRuntime>;
 
 // Adds FindCoordinator, JoinGroup, SyncGroup, Heartbeat and LeaveGroup.
@@ -30,7 +32,8 @@ void add_group_apis(ApiTable& apis, const RuntimePtr& runtime);
 void add_consumer_heartbeat(ApiTable& apis, const RuntimePtr& runtime);
 void add_consumer_describe(ApiTable& apis, const RuntimePtr& runtime);
 // Adds OffsetCommit, TxnOffsetCommit, OffsetFetch and OffsetDelete.
-void add_offset_apis(ApiTable& apis, const RuntimePtr& runtime);
+void add_offset_apis(ApiTable& apis, const RuntimePtr& runtime,
+                     const std::shared_ptr<AwaitedOffsets>& awaited);
 // Adds ListGroups, DescribeGroups and DeleteGroups.
 void add_group_admin_apis(ApiTable& apis, const RuntimePtr& runtime);
 

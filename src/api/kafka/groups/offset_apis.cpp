@@ -6,6 +6,7 @@
 #include <set>
 #include <utility>
 
+#include "api/kafka/awaited_offsets.hpp"
 #include "api/kafka/cluster_view.hpp"
 #include "api/kafka/groups/commit_queue.hpp"
 #include "api/kafka/groups/group_apis.hpp"
@@ -330,10 +331,12 @@ void queue_commit(const RuntimePtr& runtime, const ContextPtr& context, OffsetCo
   queue->add(context, std::move(request));
 }
 
-void stage_offsets(const RuntimePtr& runtime, const ContextPtr& context, TxnOffsetCommitRequest decoded) {
+void stage_offsets(const RuntimePtr& runtime, const std::shared_ptr<AwaitedOffsets>& awaited,
+                   const ContextPtr& context, TxnOffsetCommitRequest decoded) {
   const auto request = std::make_shared<const TxnOffsetCommitRequest>(std::move(decoded));
   if (why_id_is_refused(context->grant(), request->producer.transactional_id))
     return refuse_commit(context, request, Code::transactional_id_authorization_failed);
+  awaited->forget(request->producer.transactional_id);
   if (exceeds_cluster_size(request->topics))
     return refuse_commit(context, request, Code::invalid_commit_offset_size);
   commit_offsets(runtime, context, request);
@@ -549,7 +552,8 @@ void fetch_offsets(const ContextPtr& context, OffsetFetchRequest request) {
 
 }  // namespace
 
-void add_offset_apis(ApiTable& apis, const RuntimePtr& runtime) {
+void add_offset_apis(ApiTable& apis, const RuntimePtr& runtime,
+                     const std::shared_ptr<AwaitedOffsets>& awaited) {
   apis.add<OffsetCommitRequest>({.api_key = 8,
                                  .name = "OffsetCommit",
                                  .min_version = 1,
@@ -559,7 +563,7 @@ void add_offset_apis(ApiTable& apis, const RuntimePtr& runtime) {
                                 std::bind_front(&queue_commit, runtime));
   apis.add<TxnOffsetCommitRequest>(
       {.api_key = 28, .name = "TxnOffsetCommit", .max_version = 5, .flexible_from = 3, .updates_seen = true},
-      std::bind_front(&stage_offsets, runtime));
+      std::bind_front(&stage_offsets, runtime, awaited));
   apis.add<OffsetFetchRequest>(
       {.api_key = 9, .name = "OffsetFetch", .min_version = 1, .max_version = 9, .flexible_from = 6},
       &fetch_offsets);
