@@ -5,6 +5,7 @@
 #include <thread>
 
 #include "base/wall_clock.hpp"
+#include "protocol/plain_json.hpp"
 #include "state/epochs.hpp"
 
 namespace bellwether::backup {
@@ -32,11 +33,17 @@ Result<NewEpoch> epoch_for(std::uint64_t clock_ms, std::uint64_t reached_ms, std
                  "the cluster's offsets and ids have no range left for a restore or recovery");
 }
 
-Result<NewEpoch> choose_epoch(std::uint64_t reached_ms, std::uint64_t written_ms) {
+Result<NewEpoch> choose_epoch(std::uint64_t reached_ms, std::uint64_t written_ms, bool accepts_clock) {
   const std::uint64_t wanted_ms = latest_known(reached_ms, written_ms) + 2;
   const std::chrono::milliseconds behind(wanted_ms - std::min(wanted_ms, wall_clock_ms()));
   if (behind <= clock_awaited_max) std::this_thread::sleep_for(behind);  // time itself is the condition
-  return epoch_for(wall_clock_ms(), reached_ms, written_ms);
+  auto chosen = epoch_for(wall_clock_ms(), reached_ms, written_ms);
+  if (!chosen || !chosen->doubts_clock || accepts_clock) return chosen;
+  return failure(std::errc::invalid_argument,
+                 "this machine's clock shows " + rfc3339(wall_clock_ms()) + ", but the data reaches up to " +
+                     rfc3339(wanted_ms) +
+                     ". New revisions and ids follow from the clock, so correct it first. If it is right, "
+                     "and an earlier clock was wrong, add --accept-clock");
 }
 
 }  // namespace bellwether::backup

@@ -46,7 +46,7 @@ Result<Reader> Reader::open(std::shared_ptr<Stream> stream, const Progress& prog
     return tl::unexpected(std::move(done.error()));
   stream->describe(contents);
   reader.stream_ = std::move(stream);
-  reader.first_survey_ = std::move(surveyor).finish();
+  reader.first_survey_ = std::move(surveyor).finish(contents.complete_to_ms);
   return reader;
 }
 
@@ -215,7 +215,9 @@ Result<Survey> Reader::survey(const Progress& progress) {
   const Visitor visitor{[&](const storage::ArchiveChunk& chunk) { return surveyor.add(chunk); },
                         [&](const replication::SnapshotPtr& found) { return surveyor.add(found); },
                         [&](Index index, const EntryPtr& entry) { return surveyor.add(index, *entry); }};
-  return read(contents_.position(), visitor, progress).map([&] { return std::move(surveyor).finish(); });
+  return read(contents_.position(), visitor, progress).map([&] {
+    return std::move(surveyor).finish(contents_.complete_to_ms);
+  });
 }
 
 Result<Survey> check(Reader& reader, const Progress& progress) {

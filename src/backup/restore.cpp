@@ -70,6 +70,7 @@ class Restoration {
       : from_(from),
         limit_(limit),
         sizes_(std::move(survey.sizes)),
+        used_offsets_(std::move(survey.used_offsets)),
         plan_{.cut = std::move(survey.cut)},
         reached_ms_(replication::time_reached_by_counters(survey.state, survey.state.store().revision())) {
     restored_.state = std::move(survey.state);
@@ -99,9 +100,14 @@ class Restoration {
   // This is F1 for a node that the former cluster did not have.
   Result<storage::Identity> found_cluster(const RestoreOptions& options) {
     const auto chosen =
-        choose_epoch(reached_ms_, std::max(options.written_ms, from_.contents().complete_to_ms));
+        choose_epoch(reached_ms_, std::max(options.written_ms, from_.contents().complete_to_ms),
+                     options.accepts_clock || !options.only_topic.empty());
     if (!chosen) return tl::unexpected(chosen.error());
     restored_.doubts_clock = chosen->doubts_clock;
+    used_offsets_.update(options.used_later);
+    auto skips = used_offsets_.skips_for(state_.logs(), options.skip_rule, chosen->epoch);
+    if (!skips) return tl::unexpected(std::move(skips.error()));
+    restored_.skips = *std::move(skips);
     storage::Identity identity;
     identity.cluster = random_name();
     identity.key = random_name();
@@ -116,6 +122,8 @@ class Restoration {
                        .token = identity.token,
                        .address = address_before_start};
     replication::set_dated_epoch(reset, identity.epoch);
+    // Only the resulting state is stored, and not the entry, so the skips need no higher level.
+    reset.skips = restored_.skips;
     add(reset);
     if (options.retention == TopicRetention::remove) remove_retentions();
     if (revocations_.has_login() && state_.level() < state::login_revocations_level)
@@ -233,6 +241,7 @@ class Restoration {
   Reader& from_;
   const LogLimit& limit_;
   const LiveSizes sizes_;
+  UsedOffsets used_offsets_;
   ArchivePlan plan_;
   // The counters had reached this time at the backup's end, which may lie after the limit.
   const std::uint64_t reached_ms_;

@@ -42,6 +42,8 @@ struct Restored {
   // The limit has left out messages of these topics whose offsets no gap can protect: those of `messages`, and of
   // partitions that did not exist yet.
   std::vector<std::string> topics_that_repeat_offsets;
+  // This is ResetCluster::skips.
+  std::vector<Offset> skips;
   bool doubts_clock = false;
 };
 
@@ -60,6 +62,10 @@ struct RestoreOptions {
   std::uint64_t written_ms = 0;
   // The backup comes from this --bucket. The directory records it, so that a node without that flag can be reported.
   std::string bucket_url = {};
+  // A later series in the bucket shows these offsets.
+  UsedOffsets used_later = {};
+  SkipRule skip_rule = {};
+  bool accepts_clock = false;
 };
 
 // Estimates the disk space that a restore of the whole backup takes.

@@ -11,7 +11,7 @@ namespace bellwether::backup {
 Result<void> Surveyor::add(const storage::ArchiveChunk& chunk) {
   has_chunks_ = true;
   survey_.cut.raise_to(chunk.cut);
-  for (const StoredBatch& batch : chunk.batches) survey_.sizes.add(batch);
+  count(chunk.batches);
   return {};
 }
 
@@ -28,13 +28,26 @@ Result<void> Surveyor::add(const replication::SnapshotPtr& snapshot) {
 
 Result<void> Surveyor::add(Index index, const Entry& entry) {
   storage::append_batches_of(index, entry, offset_, batches_);
-  for (const StoredBatch& batch : batches_) survey_.sizes.add(batch);
+  count(batches_);
   batches_.clear();
   survey_.last_time_ms = entry.time_ms;
   if (index <= base_ || (index == survey_.state.applied() + 1 && survey_.state.follow(index, entry)))
     return {};
   return failure(std::errc::bad_message,
                  "entry " + std::to_string(index) + " of the backup does not follow the ones before it");
+}
+
+void Surveyor::count(const std::vector<StoredBatch>& batches) {
+  for (const StoredBatch& batch : batches) {
+    survey_.sizes.add(batch);
+    survey_.used_offsets.add(batch);
+  }
+}
+
+Survey Surveyor::finish(std::uint64_t complete_to_ms) && {
+  survey_.used_offsets.finish(survey_.state.logs(),
+                              complete_to_ms != 0 ? complete_to_ms : survey_.last_time_ms);
+  return std::move(survey_);
 }
 
 }  // namespace bellwether::backup

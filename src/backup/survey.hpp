@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "backup/live_sizes.hpp"
+#include "backup/offset_skips.hpp"
 #include "replication/snapshot.hpp"
 #include "state/state_machine.hpp"
 
@@ -17,6 +18,7 @@ struct Survey {
   // The nodes' retention had deleted this much before the backup began.
   storage::Cut cut;
   LiveSizes sizes;
+  UsedOffsets used_offsets;
   // This is the time of the last entry, or 0 if the backup ends with a snapshot.
   std::uint64_t last_time_ms = 0;
 };
@@ -29,9 +31,11 @@ class Surveyor {
   Result<void> add(const storage::ArchiveChunk& chunk);
   Result<void> add(const replication::SnapshotPtr& snapshot);
   Result<void> add(Index index, const Entry& entry);
-  Survey finish() && { return std::move(survey_); }
+  Survey finish(std::uint64_t complete_to_ms) &&;
 
  private:
+  void count(const std::vector<StoredBatch>& batches);
+
   const Index base_;
   Survey survey_;
   bool has_chunks_ = false;

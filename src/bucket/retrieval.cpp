@@ -222,13 +222,13 @@ class Retrieval {
   Retrieved finish(const ListedObject& point, backup::Reader reader) {
     Retrieved retrieved{.reader = std::move(reader), .options = options_};
     const ListedObject* best = listing_.best(is_restore_point);
-    if (best == &point || !request_.is_for_new_cluster || !retrieved.reader.contents().is_closed)
-      return retrieved;
+    if (best == &point || !request_.is_for_new_cluster) return retrieved;
     const auto newest =
         fetch(*best).and_then([&](backup::Reader later) { return backup::check(later, request_.progress); });
     if (newest) {
       retrieved.revoked_later = newest->state.store().revoked();
-    } else {
+      retrieved.options.used_later = newest->used_offsets;
+    } else if (retrieved.reader.contents().is_closed) {
       retrieved.warnings.push_back(
           "the newest restore point cannot be read, so names that were revoked after " +
           rfc3339(point.name.time_ms) + " are valid again: revoke them once more");

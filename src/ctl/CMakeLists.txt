@@ -7,7 +7,7 @@ add_executable(bellwetherctl
   progress_line.cpp table.cpp terminal.cpp
   access/access_commands.cpp access/access_options.cpp access/proxy_command.cpp access/revoke_command.cpp access/secret_command.cpp
   access/tokens_command.cpp access/user_of_connection.cpp
-  backup/backup_command.cpp backup/backup_options.cpp backup/backup_source.cpp backup/backup_view.cpp backup/restore_command.cpp
+  backup/backup_command.cpp backup/backup_options.cpp backup/backup_source.cpp backup/backup_view.cpp backup/new_cluster.cpp backup/restore_command.cpp
   backup/verify_bucket_command.cpp
   cluster/local_listeners.cpp cluster/reachable_members.cpp cluster/member_status.cpp cluster/problems_view.cpp cluster/status_view.cpp cluster/watch_command.cpp
   cluster/survey.cpp cluster/watch_view.cpp

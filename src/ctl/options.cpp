@@ -11,6 +11,7 @@
 #include "client/keyed_group.hpp"
 #include "ctl/access/access_options.hpp"
 #include "ctl/backup/backup_options.hpp"
+#include "ctl/backup/new_cluster.hpp"
 #include "ctl/cluster/problems_view.hpp"
 #include "ctl/command_hint.hpp"
 #include "ctl/common_flags.hpp"
@@ -350,6 +351,8 @@ settings::Command define_recover(Options& options) {
                     {.names = "--accept-loss",
                      .help = "proceed, and lose any acknowledged writes that this node does not have",
                      .reader = settings::into_switch(options.accept_loss)},
+                    skip_offsets_flag(options),
+                    accept_clock_flag(options),
                     confirm_flag(options)}};
 }
 

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "access/keyring.hpp"
+#include "backup/offset_skips.hpp"
 #include "backup/shortened_log.hpp"
 #include "bucket/settings.hpp"
 #include "protocol/field_names.hpp"
@@ -208,6 +209,8 @@ struct Options {
 
   bool no_retention = false;           // restore
   bool no_groups = false;              // restore
+  backup::SkipRule skip_rule;          // restore, recover
+  bool accept_clock = false;           // restore, recover
   bool accept_loss = false;            // recover
   std::optional<std::string> confirm;  // recover, secret
 };

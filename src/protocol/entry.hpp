@@ -166,6 +166,9 @@ struct ResetCluster {
   // The log is raised to this level first, unless it is 0. An entry of its own could be left in the former
   // cluster's log if the recovery is interrupted.
   std::uint32_t level = 0;
+  // Each partition but that of `messages` skips this many offsets, in the order of the partitions' ids (LG13). Without
+  // the list the epoch decides. A log with such a list needs level 9.
+  std::vector<Offset> skips = {};
   friend bool operator==(const ResetCluster&, const ResetCluster&) = default;
 };
 

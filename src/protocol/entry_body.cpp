@@ -141,7 +141,8 @@ void fields(auto& io, Is<UpdateMember> auto& update) {
   io.numbers(update.priority);
 }
 
-void fields(auto& io, Is<ResetCluster> auto& reset) {
+template <typename Io>
+void fields(Io& io, Is<ResetCluster> auto& reset) {
   io.text(reset.cluster);
   io.text(reset.former);
   io.numbers(reset.epoch, reset.id);
@@ -149,6 +150,11 @@ void fields(auto& io, Is<ResetCluster> auto& reset) {
   io.text(reset.address);
   io.numbers(reset.priority);
   io.last_number(reset.level);
+  auto count = static_cast<std::uint32_t>(reset.skips.size());
+  io.last_number(count);
+  io.require(count == 0 || (reset.level != 0 && count <= limits::parts_max));
+  if constexpr (Io::reads) reset.skips.resize(std::min<std::size_t>(count, limits::parts_max));
+  for (auto& skip : reset.skips) io.numbers(skip);
 }
 
 void fields(auto& io, Is<RaiseLevel> auto& raise) { io.numbers(raise.level); }

@@ -10,7 +10,7 @@
 //   6 remove    u64 id
 //   7 update    u64 id, string address, u32 priority
 //   8 reset     string cluster, string former, u64 epoch, u64 id, string token, string address, u32 priority,
-//               and u32 level unless it is 0
+//               u32 level unless it is 0, u32 count unless it is 0, and so many u64 skipped offsets
 //   9 commands  see entry.hpp
 //   10 level    u32 level
 //   11 set log  string name, u32 parts, u64 retain_ms, and string configs unless it is empty

@@ -82,17 +82,14 @@ Result<ResetCluster> reset_for(const StableState& log, NodeId self, const std::s
 std::uint64_t time_reached_by_counters(const state::Tables& tables, Revision revision) {
   const std::uint64_t id =
       std::max(number(tables.id_at(tables.applied())), tables.transactions().last_producer_id());
-  std::uint64_t time_ms =
-      std::max({state::producer_id_rate.time_of(id), state::revision_rate.time_of(revision),
-                state::leader_epoch_rate.time_of(tables.leaderships())});
-  for (const auto& [partition, next] : tables.logs().next_offsets())
-    time_ms = std::max(time_ms, state::offset_rate.time_of(next));
-  return time_ms;
+  return std::max({state::producer_id_rate.time_of(id), state::revision_rate.time_of(revision),
+                   state::leader_epoch_rate.time_of(tables.leaderships())});
 }
 
-void set_dated_epoch(ResetCluster& reset, std::uint64_t epoch) {
+void set_dated_epoch(ResetCluster& reset, std::uint64_t epoch, std::vector<Offset> skips) {
   reset.epoch = epoch;
-  reset.level = state::dated_epochs_level;
+  reset.level = skips.empty() ? state::dated_epochs_level : state::offset_skips_level;
+  reset.skips = std::move(skips);
 }
 
 // All places that a cluster may have fit into one entry, unless they have long texts.

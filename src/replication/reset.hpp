@@ -22,10 +22,10 @@ state::Tables tail_state_of(const StableState& log);
 Result<ResetCluster> reset_for(const StableState& log, NodeId self, const std::string& former,
                                const std::string& cluster, bool has_archive = false);
 
-// Returns the time after which a dated epoch begins above all these counters (state/epochs.hpp).
+// Returns the time after which a dated epoch begins above all these ids and revisions (state/epochs.hpp).
 std::uint64_t time_reached_by_counters(const state::Tables& tables, Revision revision);
 // reset_for() has no clock, and only counts the epoch up. The operator's commands then date it with this function.
-void set_dated_epoch(ResetCluster& reset, std::uint64_t epoch);
+void set_dated_epoch(ResetCluster& reset, std::uint64_t epoch, std::vector<Offset> skips = {});
 
 // Returns the entry that follows a reset and moves the places at the ends of named parts over the gap, or null if there are none
 // (docs/internals/logs.md, LG13). `after` is the state behind the reset. The entry has ordinary commands, so a log means the same to

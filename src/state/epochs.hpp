@@ -37,6 +37,7 @@ struct CounterRate {
   }
 };
 
+// Clients subtract offsets, so these follow the clock only on request (backup/offset_skips.hpp) and in older logs.
 constexpr CounterRate offset_rate{4'000'000};
 constexpr CounterRate producer_id_rate{1'000'000};
 constexpr CounterRate revision_rate{100'000};

@@ -4,7 +4,7 @@
 // Format, version 1, little-endian; a text is a u16 length and its bytes:
 //   u32 version, u32 flags (1: it was recovered, 2: it has keys, 4: it has a store, 8: producers have
 //              owners, 16: it has level 3, 32: level 4, 64: level 5, 128: it has had transactions, 256: level 6, 512: level 7,
-//              1024: level 8), u64 applied, u64 next offset, u64 epoch, text cluster
+//              1024: level 8, 2048: level 9), u64 applied, u64 next offset, u64 epoch, text cluster
 //   logs, only with flag 16: u64 offsets used by all parts, u64 bytes of `messages`, u32 next id of a part,
 //              u32 count of the logs beside `messages`, then each, ascending by name:
 //                text name, u64 id, u64 retain_ms, u32 parts, then each: u32 id, u64 first offset, u64 next offset, u64 bytes

@@ -72,6 +72,7 @@ bool Tables::follow_topics(Index index, const Entry& entry) {
     return logs_.set(*set, TopicId{number(id_at(index))}, origin, has_retention() ? entry.time_ms : 0);
   }
   if (const auto* removal = std::get_if<RemoveLog>(&content)) return logs_.remove(*removal);
+  if (const auto* recovery = std::get_if<ResetCluster>(&content)) return logs_.may_skip(*recovery);
   if (const auto* trim = std::get_if<TrimLog>(&content))
     return (trim->id != messages_log || has_retention()) &&
            (trim->empty_ranges.empty() || has_transaction_details()) && logs_.trim(*trim);
@@ -87,7 +88,7 @@ void Tables::reset(const ResetCluster& reset) {
   former_.push_back(reset.former);
   if (former_.size() > former_clusters_max) former_.erase(former_.begin());
   level_ = std::max(level_, reset.level);
-  logs_.pass_over_lost_offsets(has_configs(), epoch_);
+  logs_.pass_over_lost_offsets(has_configs(), reset);
   if (has_configs()) recovered_at_ = applied_ + 1;
   if (has_logs()) leaderships_ = leader_epoch_rate.raised(leaderships_, epoch_, leaderships_passed_over);
 }

@@ -48,8 +48,10 @@ constexpr std::uint32_t deletion_map_level = 7;
 constexpr std::uint32_t batch_checksums_level = 7;
 // At this level the name of a login can be revoked, and such a revocation can be lifted (LI10).
 constexpr std::uint32_t login_revocations_level = 8;
+// At this level the entry of a forced recovery says how many offsets each partition skips (LG13).
+constexpr std::uint32_t offset_skips_level = 9;
 // This release understands all levels up to this one.
-constexpr std::uint32_t newest_level = login_revocations_level;
+constexpr std::uint32_t newest_level = offset_skips_level;
 
 // Returns the id of the producer that the entry at `index` registers. The epoch must not be dated (P1).
 ProducerId producer_id(std::uint64_t epoch, Index index);

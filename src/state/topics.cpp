@@ -128,13 +128,24 @@ const Partition* Topics::place(const Group& group, bool counts_bytes) {
   return partition;
 }
 
-void Topics::pass_over_lost_offsets(bool records_gaps, std::uint64_t epoch) {
+bool Topics::may_skip(const ResetCluster& reset) const {
+  const auto fits = [](const auto& end, Offset skip) {
+    return skip < offsets_end && end.second + skip < offsets_end;
+  };
+  return reset.skips.empty() ||
+         (is_dated(reset.epoch) && std::ranges::equal(next_offsets(), reset.skips, fits));
+}
+
+void Topics::pass_over_lost_offsets(bool records_gaps, const ResetCluster& reset) {
+  const std::uint64_t epoch = reset.epoch;
   const std::size_t gaps_max = is_dated(epoch) ? OffsetGaps::gaps_max : OffsetGaps::undated_gaps_max;
   Offset highest = 0;
+  auto skip = reset.skips.begin();
   for (const auto& [id, next] : next_offsets()) {
     Partition& partition = *partitions_.find(id);
-    partition.next = offset_rate.raised(next, epoch, offsets_passed_over);
-    if (records_gaps) partition.gaps.add(next, partition.next, gaps_max);
+    partition.next =
+        reset.skips.empty() ? offset_rate.raised(next, epoch, offsets_passed_over) : next + *skip++;
+    if (records_gaps && partition.next > next) partition.gaps.add(next, partition.next, gaps_max);
     if (partition.uncommitted_tail > 0) partition.uncommitted_tail += partition.next - next;
     highest = std::max(highest, partition.next);
   }

@@ -28,6 +28,8 @@ namespace bellwether::state {
 
 // A reset with an undated epoch advances each partition by this many offsets, except that of `messages` (LG13).
 constexpr Offset offsets_passed_over = 1'000'000;
+// No reset skips to this offset, because JavaScript and jq read numbers as doubles.
+constexpr Offset offsets_end = Offset{1} << 53;
 
 struct Topic {
   TopicId id = no_log_id;
@@ -71,6 +73,8 @@ class Topics {
 
   // Returns true if the batch has the next step of a partition that compacts (RT14, RT15).
   bool may_copy(const Batch& batch) const;
+  // Returns true if the reset lists no skips, or one for each partition that keeps it below `offsets_end`.
+  bool may_skip(const ResetCluster& reset) const;
 
   // These functions return false, and change nothing, for a change that no leader would have appended here.
   bool set(const SetLog& change, TopicId id_if_new, std::uint64_t origin_if_new = 0,
@@ -80,7 +84,7 @@ class Topics {
   bool copy(const Batch& batch);
   // Advances the batch's partition past the batch and returns the partition. Returns null if the batch is not at a partition's end.
   const Partition* place(const Group& group, bool counts_bytes);
-  void pass_over_lost_offsets(bool records_gaps, std::uint64_t epoch);
+  void pass_over_lost_offsets(bool records_gaps, const ResetCluster& reset);
   // Lets Transactions keep its three fields of a partition. Returns null if the topic was deleted.
   Partition* find_for_transactions(PartitionId id) { return partitions_.find(id); }
 

@@ -7,7 +7,7 @@ from harness.cluster import Node
 from harness.waiting import until
 from kafka_clients_test import COMPRESSIONS, PROGRAM, PYTHON, WithPrograms, needs_kcat
 from kafka_test import INVALID_RECORD, Client, old_message
-from logs_restored_test import call, end_of_gap
+from logs_restored_test import call, ends_of
 from small_kafka import batch, messages_in, with_gzip
 
 AT_ONCE = {"cleanup.policy": "compact", "max.compaction.lag.ms": "1"}
@@ -117,10 +117,11 @@ class Compaction(WithPrograms, BackupTest):
         def goes_on(node: Node) -> None:
             until(node.leader_id, "the node leads")
             self.assertEqual(["1", "2"], self.read_by_kcat("users"))
+            [end] = ends_of(node, "users")
             self.produce(["a:3"])
-            until(lambda: offsets(node) == [1, end_of_gap(node)], "the older value is gone")
+            until(lambda: offsets(node) == [1, end], "the older value is gone")
             with Client(node, "users") as client:
-                self.assertEqual([(end_of_gap(node), b"3")], messages_in(client.fetch(2)["records"]))
+                self.assertEqual([(end, b"3")], messages_in(client.fetch(2)["records"]))
             node.kill()
         goes_on(self.restore())
         self.ctl("recover", "--data-dir", survivor.data, "--accept-loss", "--confirm", cluster[:8])

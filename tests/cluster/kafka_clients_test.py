@@ -13,7 +13,7 @@ from harness import processes
 from harness.curl import curl
 from harness.waiting import DEADLINE_S, until
 from kafka_test import Client
-from logs_restored_test import end_of_gap
+from logs_restored_test import ends_of
 
 # Debian's Python finds Debian's modules.
 PYTHON = "/usr/bin/python3"
@@ -131,8 +131,9 @@ class KafkaAfterRecovery(WithPrograms):
         client = Client(node, "orders")
         self.addCleanup(client.close)
         self.assertEqual(b"", client.fetch(1, version=4)["records"])
+        [end] = ends_of(node)
         self.kcat("-P", "-t", "orders", stdin="behind\n")
-        self.assertEqual(["0 before", f"{end_of_gap(node)} behind"], self.read_by_kcat("orders", "-f", "%o %s\\n"))
+        self.assertEqual(["0 before", f"{end} behind"], self.read_by_kcat("orders", "-f", "%o %s\\n"))
 
 
 @needs_kcat

@@ -26,9 +26,9 @@ def call(node: Node, method: str, path: str, body: str = "") -> list[Any]:
     return [json.loads(line) for line in text.splitlines()]
 
 
-def end_of_gap(node: Node) -> int:
-    """Returns the offset at which the partitions of a restored or recovered node continue (src/state/epochs.hpp)."""
-    return int(json.loads((node.data / "identity.json").read_text())["epoch"] - 1_735_689_600_000) * 4_000
+def ends_of(node: Node, topic: str = "orders") -> list[int]:
+    """Returns the offset that the next message of each partition gets."""
+    return [partition["next"] for partition in call(node, "GET", f"logs/{topic}")[0]["offsets"]]
 
 
 def orders(node: Node, query: str = "") -> list[tuple[int, int, str]]:
@@ -55,18 +55,20 @@ class LogsRestored(BackupTest):
         self.assertEqual(orders(node)[-3:], orders(node, "?from=-3"))
         with Client(node, "orders") as client:
             end = client.offset_at(-1)["offset"]
-            self.assertEqual(end_of_gap(node) + 1 if new else 3, end)
+            self.assertEqual(self.gap_end + 1 if new else 3, end)
             committed = client.ask(OFFSET_FETCH, 6, group="resting", topics=[{"name": "orders", "parts": [0]}])
             self.assertEqual(new, end - part_in(committed)["offset"])
             self.assertEqual(0, client.fetch(500)["error"])
 
     def goes_on(self, node: Node) -> None:
+        self.gap_end = ends_of(node)[0]
+        self.assertIn(self.gap_end, range(1_000_003, 1_100_000))
         self.check_counts(node, 0)
         self.assertEqual(self.STORED, orders(node))
         self.assertEqual(0, call(node, "GET", "readers/resting")[0]["behind"])
         self.assertEqual(1, call(node, "POST", "messages", "next")[0]["offset"])
-        self.assertEqual(end_of_gap(node), call(node, "POST", "logs/orders/messages?part=0", "e")[0]["offset"])
-        rest = [(0, 2, "d"), (0, end_of_gap(node), "e")]
+        self.assertEqual(self.gap_end, call(node, "POST", "logs/orders/messages?part=0", "e")[0]["offset"])
+        rest = [(0, 2, "d"), (0, self.gap_end, "e")]
         self.assertEqual(rest, orders(node, "?part=0&reader=billing"))
         self.assertEqual(rest[1:], orders(node, "?reader=resting"))
         # A client that had read more than is left misses nothing new.
@@ -77,7 +79,7 @@ class LogsRestored(BackupTest):
     def check_distances(self, node: Node) -> None:
         topic = call(node, "GET", "topics/orders")[0]
         self.assertEqual((5, [4, 1]), (topic["appended"], [partition["messages"] for partition in topic["offsets"]]))
-        for group, shift, offset in (("resting", -2, 1), ("billing", 2, end_of_gap(node) + 1)):
+        for group, shift, offset in (("resting", -2, 1), ("billing", 2, self.gap_end + 1)):
             body = f'{{"partition": 0, "shift": {shift}, "dry_run": true, "back": true}}'
             moved = call(node, "PUT", f"groups/{group}/orders", body)[0]["offsets"][0]
             self.assertEqual((offset, 2), (moved["offset"], moved["messages"]))
@@ -93,7 +95,7 @@ class LogsRestored(BackupTest):
         restored = self.restore()
         self.goes_on(restored)
         joined = self.cluster.add_node(through=restored)
-        self.assertEqual(self.STORED + [(0, end_of_gap(restored), "e")], orders(joined))
+        self.assertEqual(self.STORED + [(0, self.gap_end, "e")], orders(joined))
         self.assertEqual(self.STORED[:2], orders(self.restore("--log", "orders", "--part", "1", "--to-offset", "0")))
 
     def test_an_idempotent_producer_goes_on_after_each_restore_and_is_still_checked(self) -> None:
@@ -111,7 +113,7 @@ class LogsRestored(BackupTest):
         for sequence in (10, 20):
             self.back_up(node, folder=self.folder.with_name(f"before-{sequence}"))
             node = self.restore(folder=self.folder.with_name(f"before-{sequence}"))
-            ends["orders"] = end_of_gap(node)
+            ends["orders"] = ends_of(node)[0]
             for topic, end in ends.items():
                 self.assertEqual([end, end + 1, end, -OUT_OF_ORDER],
                                  produce(node, topic, sequence, sequence + 1, sequence, sequence + 3))
@@ -153,12 +155,13 @@ class LogsRestored(BackupTest):
         node = self.restore()
         call(node, "PUT", "readers/billing/orders", '{"next": [3, 1]}')
         call(node, "PUT", "logs/orders", '{"retain_ms": 1}')
-        until(lambda: all(part["first"] >= end_of_gap(node) for part in call(node, "GET", "logs/orders")[0]["offsets"]),
+        ends = ends_of(node)
+        until(lambda: [part["first"] for part in call(node, "GET", "logs/orders")[0]["offsets"]] == ends,
               "retention has passed the gaps")
         call(node, "PUT", "logs/orders", '{"retain_ms": 3600000}')
         call(node, "POST", "logs/orders/messages?part=1", "new")
         for reader in ("resting", "billing"):
-            self.assertEqual([(1, end_of_gap(node), "new")], orders(node, f"?reader={reader}"))
+            self.assertEqual([(1, ends[1], "new")], orders(node, f"?reader={reader}"))
 
     def test_retention_does_not_pass_the_gap_of_a_part_without_old_messages(self) -> None:
         """The leader once trimmed up to the end of the gap, and a reader that had read everything lost its place."""
@@ -170,5 +173,5 @@ class LogsRestored(BackupTest):
 
         def firsts() -> list[int]:
             return [part["first"] for part in call(node, "GET", "logs/orders")[0]["offsets"]]
-        until(lambda: firsts()[1] == end_of_gap(node) + 1, "the message is given up")
+        until(lambda: firsts()[1] == ends_of(node)[1], "the message is given up")
         self.assertEqual(0, firsts()[0])

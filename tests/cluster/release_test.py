@@ -18,7 +18,6 @@ from harness.curl import curl
 from harness.waiting import until
 from issuer import Issuer
 from logins_revocation_test import refusal
-from logs_restored_test import end_of_gap
 from small_kafka import Connection
 from small_kafka_groups import CONSUMER_DESCRIBE
 
@@ -236,8 +235,9 @@ class Release(ClusterTest):
         # This restore leaves a gap after the last offset of each partition, which does not count as lag.
         for group, offsets in expected["groups"].items():
             [topic] = curl(node, f"/v1/readers/{group}").json()["logs"]
-            self.assertEqual([(one["part"], one["behind"], end_of_gap(node)) for one in offsets],
-                             [(one["part"], one["behind"], one["end"]) for one in topic["places"]])
+            self.assertEqual([(one["part"], one["behind"]) for one in offsets],
+                             [(one["part"], one["behind"]) for one in topic["places"]])
+            self.assertGreater(min(one["end"] for one in topic["places"]), 1_000_000)
         self.assertEqual([b"0"], self.consume(node, "late", "%o"))
 
     @s3_server.needs_s3_server

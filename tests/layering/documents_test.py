@@ -258,7 +258,7 @@ class Numbers(unittest.TestCase):
                  "with configs": "contents_version_with_configs", "with archives": "contents_version_with_archives",
                  "level 6": "contents_version_with_transaction_details",
                  "level 7": "contents_version_with_deletion_map",
-                 "level 8": "contents_version_with_login_revocations"}
+                 "level 8": "contents_version_with_login_revocations", "level 9": "contents_version_with_offset_skips"}
         self.assertEqual({kind: values_of("(storage|backup)", name) for kind, name in names.items()},
                          {kind: {int(version)} for kind, version in told.items()})
 

@@ -1,5 +1,6 @@
 #include "ctl/backup/backup_options.hpp"
 
+#include "ctl/backup/new_cluster.hpp"
 #include "ctl/common_flags.hpp"
 #include "settings/place_in_log.hpp"
 #include "settings/readers.hpp"
@@ -134,7 +135,9 @@ settings::Command define_restore(Options& options) {
         .needs = "--data-dir"},
        {.names = "--no-retention",
         .help = "remove the retention of all topics, so that no restored message expires",
-        .reader = settings::into_switch(options.no_retention)}});
+        .reader = settings::into_switch(options.no_retention)},
+       skip_offsets_flag(options),
+       accept_clock_flag(options)});
   const auto source = backup_source_flags(options);
   restore.flags.insert(restore.flags.begin(), source.begin(), source.end());
   return restore;

@@ -14,12 +14,12 @@
 #include "base/wall_clock.hpp"
 #include "ctl/backup/backup_source.hpp"
 #include "ctl/backup/backup_view.hpp"
+#include "ctl/backup/new_cluster.hpp"
 #include "ctl/commands.hpp"
 #include "ctl/disk/ownership.hpp"
 #include "ctl/progress_line.hpp"
 #include "ctl/table.hpp"
 #include "settings/shell_word.hpp"
-#include "state/epochs.hpp"
 
 namespace bellwether::ctl {
 namespace {
@@ -32,10 +32,8 @@ std::string line_of_names(std::string text, const std::vector<std::string>& name
 // A client renews its restored lease as usual, and so never learns that a lock which it took later is free again.
 std::string warning_about_locks(const state::Sessions& sessions) {
   constexpr std::size_t listed_max = 10;
+  if (sessions.size() == 0) return "";
   std::string text =
-      "before the start, stop every client that uses locks or elections, or a lock may get two holders\n";
-  if (sessions.size() == 0) return text;
-  text +=
       "restart the clients of these " + std::to_string(sessions.size()) + " restored leases and sessions:\n";
   std::size_t count = 0;
   sessions.visit_opened_after(0, [&](const Session& session) {
@@ -83,8 +81,7 @@ std::string what_was_restored(const Options& options, const backup::Contents& co
     text += ", with " + messages_in_words(restored.first_offset, restored.next_offset) + "\n";
   } else {
     text += "\n" + table_of_backed_up_topics(restored.state.logs(), restored.cut) +
-            "each partition, except that of `messages`, continues at offset " +
-            std::to_string(state::offset_rate.first_in(restored.state.epoch())) + "\n";
+            line_about_skips(restored.state.logs(), restored.skips);
   }
   if (contents.complete_to_ms == 0)
     text += "more is missing: the first run of this backup has not finished\n";
@@ -172,6 +169,8 @@ int run_restore(const Options& options) {
   backup::RestoreOptions how = source.restore_options();
   if (options.no_retention) how.retention = backup::TopicRetention::remove;
   how.retain_bytes = options.restored_bytes_max;
+  how.skip_rule = options.skip_rule;
+  how.accepts_clock = options.accept_clock;
   const auto restored = [&] {
     ProgressLine line("restoring " + options.backup);
     return backup::restore(
@@ -203,7 +202,8 @@ int run_restore(const Options& options) {
     text += "nothing deletes " + source.removable_url() +
             ": remove it yourself when you no longer need the former cluster\n";
   return print(text + what_was_restored(options, contents, *restored) +
-               how_to_start(options, contents, how.bucket_url));
+               how_to_start(options, contents, how.bucket_url) +
+               advice_for_applications(restored->state.logs(), restored->skips));
 }
 
 }  // namespace bellwether::ctl

@@ -1,5 +1,6 @@
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstdint>
 #include <filesystem>
 #include <string>
@@ -7,11 +8,13 @@
 #include "backup/new_epoch.hpp"
 #include "base/random_name.hpp"
 #include "base/wall_clock.hpp"
+#include "ctl/backup/new_cluster.hpp"
 #include "ctl/commands.hpp"
 #include "ctl/confirmation.hpp"
 #include "ctl/disk/ownership.hpp"
 #include "ctl/output.hpp"
 #include "replication/reset.hpp"
+#include "storage/cleaner/batch_source.hpp"
 #include "storage/directory/data_directory.hpp"
 #include "storage/recovery/forced_reset.hpp"
 
@@ -84,17 +87,42 @@ std::string what_was_done(const Survivor& survivor) {
   const std::string id = std::to_string(number(survivor.identity.id));
   return "\nnode " + id + " is the only member of the new cluster " + survivor.reset.cluster +
          " now. Start it as before; then the others with --rejoin --clusterip " + survivor.reset.address +
-         (survivor.identity.is_closed ? " --secret FILE" : "") + "\n" +
-         "first stop every client that uses locks or elections: it may hold a lock that this node does not "
-         "know\n";
+         (survivor.identity.is_closed ? " --secret FILE" : "") + "\n";
 }
 
-int carry_out(storage::DataDirectory& directory, Survivor survivor) {
+// The survivor's last batches show how many offsets the former cluster can have used since.
+Result<Survivor> examine(const storage::DataDirectory& directory, backup::UsedOffsets& used) {
+  std::uint64_t end_ms = 0;
+  auto survivor = storage::examine_survivor(directory, random_name(), [&](Index index, const Entry& entry) {
+    std::vector<StoredBatch> batches;
+    Offset in_messages = 0;
+    storage::append_batches_of(index, entry, in_messages, batches);
+    for (const StoredBatch& batch : batches) used.add(batch);
+    end_ms = entry.time_ms;
+  });
+  if (!survivor) return survivor;
+  for (const auto& [partition, end] : survivor->dropped) used.note_end(partition, end);
+  used.finish(survivor->topics, end_ms);
+  return survivor;
+}
+
+// A recovery cannot be repeated, so the operator sees the skips before the confirmation.
+std::string planned_skips(const Options& options, const Survivor& survivor, const backup::UsedOffsets& used) {
+  if (survivor.is_begun) return "";
+  const auto skips =
+      used.skips_for(survivor.topics, options.skip_rule, std::max(wall_clock_ms(), survivor.reached_ms));
+  return skips && !skips->empty() ? "in a recovery now, " + line_about_skips(survivor.topics, *skips) : "";
+}
+
+int carry_out(const Options& options, storage::DataDirectory& directory, Survivor survivor,
+              const backup::UsedOffsets& used) {
   if (!survivor.is_begun) {
-    const auto chosen = backup::choose_epoch(survivor.reached_ms);
+    const auto chosen = backup::choose_epoch(survivor.reached_ms, 0, options.accept_clock);
     if (!chosen) return not_done(chosen.error().what + ". Nothing was changed");
+    auto skips = used.skips_for(survivor.topics, options.skip_rule, chosen->epoch);
+    if (!skips) return not_done(skips.error().what + ". Nothing was changed");
     if (chosen->doubts_clock) warn(backup::doubtful_clock_warning);
-    replication::set_dated_epoch(survivor.reset, chosen->epoch);
+    replication::set_dated_epoch(survivor.reset, chosen->epoch, *std::move(skips));
   }
   const auto done = storage::force_reset(directory, survivor, random_name(), wall_clock_ms());
   if (!done) {
@@ -103,21 +131,25 @@ int carry_out(storage::DataDirectory& directory, Survivor survivor) {
         "; the recovery may have begun: run the same command again, or, if the node still starts, "
         "nothing has changed");
   }
-  return print(what_was_done(survivor) + line_about_user(directory.path()));
+  return print(what_was_done(survivor) + line_about_user(directory.path()) +
+               line_about_skips(survivor.topics, survivor.reset.skips) +
+               advice_for_applications(survivor.topics, survivor.reset.skips));
 }
 
 int recover(const Options& options, storage::DataDirectory& directory) {
-  const auto survivor = storage::examine_survivor(directory, random_name());
+  backup::UsedOffsets used;
+  const auto survivor = examine(directory, used);
   if (!survivor)
     return not_done(
         settings::with_permission_advice(survivor.error().what + ". Nothing was changed", directory.path()));
-  if (write_to_stdout(what_is_there(*survivor, directory.path()) + what_it_means) == Written::failed)
+  if (write_to_stdout(what_is_there(*survivor, directory.path()) + planned_skips(options, *survivor, used) +
+                      what_it_means) == Written::failed)
     return not_done("stdout cannot be written; nothing was changed");
   if (!options.accept_loss) return not_done("nothing was changed: --accept-loss is needed to do it");
   const std::string word = word_of(*survivor);
   const std::string why = why_unconfirmed(options, word, "the beginning of the old cluster's name");
   if (!why.empty()) return not_done(why);
-  return carry_out(directory, *survivor);
+  return carry_out(options, directory, *survivor, used);
 }
 
 }  // namespace

@@ -46,7 +46,8 @@ class Disk {
   // cheaper.
   virtual Result<void> write_zeros(std::uint64_t position, std::uint64_t bytes) = 0;
 
-  // Makes the rest of the file read as zeros, as cheaply as possible, and keeps its blocks. Durable after sync().
+  // Makes the rest of the file read as zeros, as cheaply as possible. Durable after sync(). The range stays allocated,
+  // but XFS frees its blocks and allocates new ones, so the call can fail on a full disk.
   virtual Result<void> clear_from(std::uint64_t position) = 0;
 
   virtual Result<void>

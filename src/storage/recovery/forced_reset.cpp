@@ -79,7 +79,8 @@ std::optional<ResetCluster> unfinished_reset(const StableState& log, const Ident
   return reset;
 }
 
-Result<Survivor> examine_survivor(const DataDirectory& directory, const std::string& cluster) {
+Result<Survivor> examine_survivor(const DataDirectory& directory, const std::string& cluster,
+                                  const std::function<void(Index, const Entry&)>& visit) {
   auto identity = identity_of_member(directory);
   if (!identity) return tl::unexpected(std::move(identity.error()));
   PosixFolder folder(directory.log_path(), PosixFolder::Access::read_only);
@@ -111,6 +112,9 @@ Result<Survivor> examine_survivor(const DataDirectory& directory, const std::str
   survivor.next_offset = tail.next_offset();
   survivor.reached_ms = replication::time_reached_by_counters(tail, log.decided_state().store().revision());
   survivor.damage = found.problem;
+  survivor.topics = tail.logs();
+  if (found.archive) survivor.dropped = found.archive->cut.dropped;
+  if (visit) visit_last_entries(folder, *found.reading, 1024 * limits::mib, visit);
   return survivor;
 }
 

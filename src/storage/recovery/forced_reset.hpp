@@ -10,6 +10,7 @@
 // Threads: one.
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <string>
 
@@ -36,13 +37,18 @@ struct Survivor {
   std::string damage;  // what a start would go on after, and say
   // The new epoch has to be later than this time (state/epochs.hpp).
   std::uint64_t reached_ms = 0;
+  // These are the topics after the last entry.
+  state::Topics topics;
+  // The node's retention has dropped the offsets before these, which may lie beyond its log.
+  state::NextOffsets dropped;
   bool has_archive = false;
   // The cleaner has deleted messages because of entries that this log lacks (RT9).
   bool is_cleaned_beyond_log = false;
 };
 
-// Changes nothing. `cluster`: the name of the new one.
-Result<Survivor> examine_survivor(const DataDirectory& directory, const std::string& cluster);
+// Changes nothing. `cluster`: the name of the new one. `visit` gets the entries in the log's last GiB.
+Result<Survivor> examine_survivor(const DataDirectory& directory, const std::string& cluster,
+                                  const std::function<void(Index, const Entry&)>& visit = {});
 
 // Durable when it returns. `key`: the new cluster's secret; `now_ms`: the entry's time.
 Result<void> force_reset(DataDirectory& directory, const Survivor& survivor, const std::string& key,

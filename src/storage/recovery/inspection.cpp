@@ -275,4 +275,21 @@ Result<void> visit_messages(Folder& folder, const Inspection& inspection, Offset
   return {};
 }
 
+void visit_last_entries(Folder& folder, const LogReading& reading, std::uint64_t bytes,
+                        const std::function<void(Index, const Entry&)>& visit) {
+  EntryReader reader(folder, *reading.map, {});
+  const auto places = reading.map->segments();
+  for (const SegmentPlace& place : places) {
+    if (places.back().end - place.end > bytes) continue;
+    const Index end = std::min(place.live_end, reading.state.decided() + 1);
+    for (Index index = std::max(place.first.index, reading.map->base().index + 1); index < end;) {
+      const auto entries = reader.read_now(index, end, 4 * limits::mib);
+      if (!entries || entries->empty()) break;
+      for (const EntryPtr& entry : *entries) visit(index++, *entry);
+    }
+  }
+  Index index = reading.state.decided();
+  for (const EntryPtr& entry : reading.state.undecided()) visit(++index, *entry);
+}
+
 }  // namespace bellwether::storage

@@ -70,4 +70,8 @@ using VisitEntry = std::function<bool(Offset first_message, const Entry& entry)>
 Result<void> visit_messages(Folder& folder, const Inspection& inspection, Offset from, Offset to,
                             const VisitEntry& visit);
 
+// Visits the entries in about the last `bytes` of a log that could be read, in order. Damaged ones are left out.
+void visit_last_entries(Folder& folder, const LogReading& reading, std::uint64_t bytes,
+                        const std::function<void(Index, const Entry&)>& visit);
+
 }  // namespace bellwether::storage

@@ -51,9 +51,11 @@ void TopicModel::skip_lost_offsets(const ResetCluster& reset) {
   const EpochModel epoch(reset.epoch);
   if (has_level_) leaderships_ = epoch.leaderships_after(leaderships_);
   if (epoch.is_dated()) ++total_;
+  std::size_t at = 0;
   for (auto& [id, partition] : partitions_) {
     if (id == messages_part) continue;
-    const Offset next = epoch.offset_after(partition.next);
+    const Offset next =
+        reset.skips.empty() ? epoch.offset_after(partition.next) : partition.next + reset.skips.at(at++);
     total_ = epoch.is_dated() ? std::max(total_, next) : total_ + next - partition.next;
     partition.next = next;
   }

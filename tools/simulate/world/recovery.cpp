@@ -38,6 +38,14 @@ std::uint64_t epoch_after_recovery(const Shape& former, const replication::Stabl
   return std::max<std::uint64_t>(year_2027_ms + now, reached_ms + 1);
 }
 
+// In a third of the runs the offsets follow the clock, as in older logs. Otherwise each partition has its own skip.
+std::vector<Offset> skips_in_recovery(const Shape& former, const replication::StableState& log) {
+  if (former.life.seed % 3 == 0) return {};
+  std::vector<Offset> skips(replication::tail_state_of(log).logs().named_partitions());
+  for (std::size_t at = 0; at < skips.size(); ++at) skips[at] = (former.life.seed + at) % 4 * 1'000'003;
+  return skips;
+}
+
 }  // namespace
 
 Shape Cluster::shape_after_recovery(Cluster& former, NodeId survivor) {
@@ -66,7 +74,9 @@ Cluster::Cluster(Cluster& former, NodeId survivor)
   auto reset = replication::reset_for(disk.stable(), survivor, former.shape.identity.cluster,
                                       shape.identity.cluster, old.bytes && old.bytes->has_file(".manifest"));
   if (!reset) former.fail("F1: " + reset.error().what);
-  if (state::is_dated(shape.identity.epoch)) replication::set_dated_epoch(*reset, shape.identity.epoch);
+  if (state::is_dated(shape.identity.epoch))
+    replication::set_dated_epoch(*reset, shape.identity.epoch,
+                                 skips_in_recovery(former.shape, disk.stable()));
   const Index cleaned_at = old.bytes ? old.bytes->stored_cleaned_at() : 0;
   // In this case the operator's command warns of missing messages.
   const bool is_cleaned_beyond_log = cleaned_at > disk.stable().last();
