@@ -1,11 +1,13 @@
 """Real clients go through what a deployment does on an ordinary day, and must make progress after each step.
 
-A group of forwarders and a group of copiers (client_drivers.py) read the same orders. Sessions outlast the test's
-deadlines where the client allows that, so a step fails if a group has to wait for a session to expire. All day long
-the clients log in with JWTs that expire within seconds."""
+A group of forwarders and a group of copiers (client_drivers.py) read the same orders. The clients have their default
+settings, but for those that choose a feature. All day long they log in with JWTs that expire within seconds.
+BELLWETHER_SEED chooses the order of the restarts."""
 import collections
 import contextlib
 import http.client
+import os
+import random
 import shutil
 import ssl
 import subprocess
@@ -14,9 +16,11 @@ import time
 import unittest
 from collections.abc import Callable
 
-from case import ClusterTest, compiles_go, thorough, with_apache_kafka
+from backup_test import BackupTest
+from case import compiles_go, thorough, with_apache_kafka
 from client_drivers import member_command
 from closed import Access
+from harness.cluster import Node
 from harness.waiting import DEADLINE_S, until
 from issuer import Issuer
 from kafka_programs import Program, make_log
@@ -28,13 +32,16 @@ from small_kafka_transactions import END_TXN, TXN_OFFSET_COMMIT, Transactor
 from token_endpoint import TokenEndpoint
 
 PARTITIONS, ROUND_S = 4, 1
+SEED = int(os.environ.get("BELLWETHER_SEED", "1"))
+# A step with this deadline fails if a group has to wait until a session of 45 s expires.
+WITHIN_SESSION_S = 40
 FORWARDERS, COPIERS = "forwarders", "copiers"
 # These clients have only the classic protocol. Their transactions name no member (KIP-447), so they get one copier.
 CLASSIC_CLIENTS = ("kafkajs", "aiokafka")
 
 
 @thorough("it downloads the clients, and takes minutes")
-class WorkingDay(ClusterTest):
+class WorkingDay(BackupTest):
     def start_cluster(self) -> None:
         self.to_lose: set[tuple[str, int]] = set()
         self.logins: collections.Counter[tuple[str, str]] = collections.Counter()
@@ -50,6 +57,7 @@ class WorkingDay(ClusterTest):
         for proxy in proxies:
             proxy.node_port = self.cluster.add_node("--quiet", "--no-new-topics", "--consumer-session-timeout", "5m",
                                                     "--advertise-outside", proxy.address).port
+        self.proxies = dict(zip(self.cluster.nodes, proxies))
         self.addresses = ",".join(proxy.address for proxy in proxies)
         for topic, partitions in (("orders", PARTITIONS), ("forwarded", 1), ("copies", 1)):
             make_log(self.cluster, topic, partitions)
@@ -58,8 +66,8 @@ class WorkingDay(ClusterTest):
         """Each round sends one order to every partition. What the topics hold counts, so a failure is harmless."""
         while not self.day_ends.wait(ROUND_S):
             orders = [f"{topic}/{number}/{len(self.rounds)}" for topic in self.topics for number in range(PARTITIONS)]
-            self.rounds.append(orders)
-            with contextlib.suppress(OSError, AssertionError, http.client.HTTPException):
+            with self.feeding, contextlib.suppress(OSError, AssertionError, http.client.HTTPException):
+                self.rounds.append(orders)
                 for order in orders:
                     call(self.cluster.running()[0], "POST",
                          "topics/{}/messages?partition={}".format(*order.split("/")), order)
@@ -78,7 +86,7 @@ class WorkingDay(ClusterTest):
         self.members[group, name].end()
         self.start(group, name)
 
-    def wait(self, condition: Callable[[], object], what: str) -> None:
+    def wait(self, condition: Callable[[], object], what: str, seconds: float = 2 * DEADLINE_S) -> None:
         def step() -> object:
             for (group, name), member in list(self.members.items()):
                 if member.process.poll() is not None:
@@ -88,9 +96,10 @@ class WorkingDay(ClusterTest):
             # The conditions go through all orders, which is too costly for the usual interval.
             time.sleep(0.1)
             return condition()
-        until(step, what, 2 * DEADLINE_S)
+        until(step, what, seconds)
 
-    def settle(self, after: str, waiting: tuple[str, str] | None = None) -> dict[str, str]:
+    def settle(self, after: str, waiting: tuple[str, str] | None = None,
+               seconds: float = 2 * DEADLINE_S) -> dict[str, str]:
         """Waits for a new round in which each member has had an order, and each order one member of each group.
         Returns the forwarder of each partition in that round."""
         first, began, owners = len(self.rounds), time.monotonic(), {}
@@ -105,7 +114,7 @@ class WorkingDay(ClusterTest):
                     return True
             return False
         for group in (COPIERS, FORWARDERS):
-            self.wait(lambda: is_shared(group), f"the {group} are at work after {after}")
+            self.wait(lambda: is_shared(group), f"the {group} are at work after {after}", seconds)
         print(f"{self.protocol}: at work {time.monotonic() - began:.1f} s after {after}", flush=True)
         return owners
 
@@ -113,8 +122,8 @@ class WorkingDay(ClusterTest):
         before, topic = self.settle("the start"), f"orders-{self.protocol}"
         make_log(self.cluster, topic, PARTITIONS)
         self.topics = ["orders", topic]
-        # kafkajs matches its pattern only when it subscribes.
-        if self.client == "kafkajs":
+        # A client that matches the pattern itself looks for new topics only every five minutes, and kafkajs never.
+        if self.protocol == "classic":
             for key in self.members:
                 self.restart(*key)
         owners = self.settle("a new topic")
@@ -123,7 +132,7 @@ class WorkingDay(ClusterTest):
             self.assertEqual({PARTITIONS}, set(collections.Counter(owners.values()).values()))
         self.topics = ["orders"]
         self.settle("its last order")
-        self.wait_for_outputs(topic)
+        self.orders += self.wait_for_outputs(topic)
         # The manual says to stop the consumers of kafkajs before a deletion.
         if self.client != "kafkajs":
             call(self.cluster.wait_until_serving(), "DELETE", f"topics/{topic}")
@@ -136,9 +145,9 @@ class WorkingDay(ClusterTest):
         self.settle("scaling out")
         for group in groups:
             self.members.pop((group, "visitor")).end()
-        self.settle("scaling in")
+        self.settle("scaling in", seconds=WITHIN_SESSION_S)
         self.restart(FORWARDERS, "static-1")
-        self.settle("the restart of a static member")
+        self.settle("the restart of a static member", seconds=WITHIN_SESSION_S)
 
     def lose_responses(self, group: str, *api_keys: int) -> None:
         for api_key in api_keys:
@@ -146,19 +155,66 @@ class WorkingDay(ClusterTest):
             self.wait(lambda: not self.to_lose, f"the {group} have lost a response with the API key {api_key}")
         self.settle(f"lost responses to the {group}")
 
+    def kill_node(self, node: Node) -> None:
+        self.proxies[node].pause()
+        node.kill()
+
+    def start_node(self, node: Node) -> None:
+        node.start()
+        until(lambda: node.ask({"type": "leader"}), f"{node.name} listens")
+        self.proxies[node].resume()
+
     def restart_nodes(self) -> None:
-        """Whichever node leads is restarted first, which makes the most changes of the leader."""
-        remaining = list(self.cluster.nodes)
-        while remaining:
-            leader = self.cluster.wait_until_whole(3)
-            remaining.remove(node := leader if leader in remaining else remaining[0])
-            node.stop()
-            node.start()
-        self.settle("a rolling restart")
-        (leader := self.cluster.wait_until_whole(3)).kill()
+        """With the leader first, it changes most often. With the leader last, clients lose one connection after
+        the other without making a new one."""
+        for place in self.random.sample(["first", "last"], 2):
+            remaining = self.random.sample(self.cluster.nodes, 3)
+            while remaining:
+                leader = self.cluster.wait_until_whole(3)
+                remaining.sort(key=lambda node: (node is leader) == (place == "first"))
+                (node := remaining.pop()).stop()
+                self.proxies[node].pause()
+                self.start_node(node)
+            self.settle(f"a rolling restart with the leader {place}")
+        self.kill_node(leader := self.cluster.wait_until_whole(3))
         self.settle("a kill of the leader")
-        leader.start()
+        self.start_node(leader)
         self.cluster.wait_until_whole(3)
+
+    def replace_cluster(self, how: str) -> None:
+        """Goes back to a backup, or to the disk of a member that died early. The clients have read further by then."""
+        first, *others = self.cluster.nodes
+        backup, name = self.folder.with_name(f"backup-{self.protocol}"), first.status()["cluster"]
+        # A running forwarder would not repeat an order whose output is lost, so the data ends at a quiet moment.
+        with self.feeding:
+            kept = self.wait_until_idle()
+            if how == "restore":
+                self.back_up(folder=backup)
+            else:
+                call(first, "GET", "topics/orders")
+                self.kill_node(first)
+        self.settle(f"the last write that `{how}` keeps")
+        with self.feeding:
+            self.lost |= set(self.wait_until_idle()) - set(kept)
+            for node in self.cluster.running():
+                self.kill_node(node)
+                shutil.rmtree(node.data)
+            arguments = [backup] if how == "restore" else ["--accept-loss", "--confirm", name[:8]]
+            self.ctl(how, *arguments, "--data-dir", first.data)
+            for node in (first, *others):
+                self.start_node(node)
+                until(lambda: self.cluster.is_voter(node), f"{node.name} votes")
+        # Both commands fence the transactional producers.
+        self.copier_may_exit = True
+        self.settle(f"`{how}`")
+        with self.feeding:
+            self.wait_until_idle()
+            # aiokafka may have met only the first node, and would be lost without it for five minutes, as with Kafka.
+            if self.client == "aiokafka":
+                for key in self.members:
+                    self.restart(*key)
+        self.settle(f"the first idle moment after `{how}`")
+        self.copier_may_exit = self.client in CLASSIC_CLIENTS
 
     def abort_an_order(self) -> None:
         with Connection(self.cluster.wait_until_serving().port) as kafka:
@@ -176,16 +232,18 @@ class WorkingDay(ClusterTest):
         self.copier_may_exit = self.client in CLASSIC_CLIENTS
         self.lose_responses(COPIERS, TXN_OFFSET_COMMIT.key, END_TXN.key)
         self.restart_nodes()
-        self.copier_may_exit = False
         self.settle("the leader's return")
+        for how in self.random.sample(["restore", "recover"], 2):
+            self.replace_cluster(how)
+        self.copier_may_exit = False
 
     def change_protocol(self) -> None:
         self.protocol = "consumer"
         for group in (FORWARDERS, COPIERS):
             self.restart(group, "static-1")
-        self.settle("the first member's change of the protocol", waiting=(FORWARDERS, "static-1"))
+        self.settle("the first member's change of the protocol", (FORWARDERS, "static-1"), WITHIN_SESSION_S)
         self.restart(FORWARDERS, "static-2")
-        self.settle("the last member's change of the protocol")
+        self.settle("the last member's change of the protocol", seconds=WITHIN_SESSION_S)
 
     def refresh_logins(self) -> None:
         """Most days have seen many more refreshes by now. aiokafka reconnects instead of reauthenticating."""
@@ -194,22 +252,27 @@ class WorkingDay(ClusterTest):
             self.wait(lambda: self.logins[group, kind] >= 5, f"the {group} have logged in with five more JWTs")
         self.settle(f"the logins {dict(self.logins)}")
 
-    def wait_for_outputs(self, topic: str) -> None:
-        self.orders += self.values(topic)
+    def wait_for_outputs(self, topic: str) -> list[str]:
+        orders = self.values(topic)
         for output in ("forwarded", "copies"):
-            self.wait(lambda: set(self.orders) <= {value.split()[-1] for value in self.values(output)},
+            self.wait(lambda: set(orders) <= {value.split()[-1] for value in self.values(output)},
                       f"every order of {topic} is in {output}")
+        return orders
 
-    def check_results(self) -> None:
-        self.wait_for_outputs("orders")
+    def wait_until_idle(self) -> list[str]:
+        orders = self.wait_for_outputs("orders")
         for group in (FORWARDERS, COPIERS):
             self.wait(lambda: call(self.cluster.wait_until_serving(), "GET", f"readers/{group}")[0]["behind"] == 0,
                       f"the {group} have committed the last offsets")
+        return orders
+
+    def check_results(self) -> None:
+        self.orders += self.wait_until_idle()
         for member in self.members.values():
             member.end()
         self.assertCountEqual(self.orders, self.values("copies"))
         handled = [(name, order) for group, name, member in self.history if group == FORWARDERS
-                   for order in member.said("handled")]
+                   for order in member.said("handled") if order not in self.lost]
         forwarded = [tuple(value.split()) for value in self.values("forwarded")]
         self.assertEqual(set(self.orders), {order for _, order in handled})
         # The sort is stable, so each member's messages must be stored once and in order.
@@ -223,6 +286,8 @@ class WorkingDay(ClusterTest):
         self.history: list[tuple[str, str, Program]] = []
         self.rounds: list[list[str]] = []
         self.orders: list[str] = []
+        self.lost: set[str] = set()
+        self.random, self.feeding = random.Random(SEED), threading.Lock()
         self.topics, self.copier_may_exit, self.day_ends = ["orders"], False, threading.Event()
         self.start_cluster()
         for key in ((FORWARDERS, "static-1"), (FORWARDERS, "static-2"), (COPIERS, "static-1")):

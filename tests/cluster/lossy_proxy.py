@@ -9,6 +9,7 @@ import ssl
 import struct
 import threading
 
+from harness import processes
 from small_kafka_admin import SASL_AUTHENTICATE
 
 
@@ -66,16 +67,25 @@ class LossyProxy(socketserver.ThreadingTCPServer):
     """Resets the connection in place of one response for each client id and API key that is put into `to_lose`.
 
     `logins` counts the responses to SaslAuthenticate by client id, and by "first" or "again" on their connection."""
-    daemon_threads = True
+    daemon_threads = allow_reuse_address = True
     request_queue_size = 128
     node_port = 0
 
     def __init__(self, to_lose: set[tuple[str, int]], logins: collections.Counter[tuple[str, str]],
                  tls: ssl.SSLContext | None) -> None:
-        super().__init__(("127.0.0.1", 0), Relay)
+        super().__init__(("127.0.0.1", processes.free_port()), Relay)
         self.to_lose, self.address = to_lose, f"127.0.0.1:{self.server_address[1]}"
         self.logins, self.tls = logins, tls
-        threading.Thread(target=self.serve_forever, daemon=True).start()
+        self.resume()
+
+    def resume(self) -> None:
+        self.server_activate()
+        threading.Thread(target=self.serve_forever, args=(0.05,), daemon=True).start()
+
+    def pause(self) -> None:
+        """Refuses new connections, as the port of a dead node does."""
+        self.shutdown()
+        self.socket.shutdown(socket.SHUT_RD)
 
     def __exit__(self, *_: object) -> None:
         self.shutdown()

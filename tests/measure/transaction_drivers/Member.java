@@ -28,7 +28,6 @@ public class Member implements ConsumerRebalanceListener {
         "group.protocol", arguments[3], "client.id", arguments[1], "auto.offset.reset", "earliest",
         "enable.auto.commit", !arguments[1].equals("copiers"), "isolation.level", "read_committed"));
     if (arguments[1].equals("copiers")) settings.put("transactional.id", arguments[2]);
-    if (arguments[3].equals("classic")) settings.putAll(Map.of("session.timeout.ms", 300_000, "metadata.max.age.ms", 5000));
     if (arguments[2].startsWith("static")) settings.put("group.instance.id", arguments[2]);
     if (arguments.length > 4) {
       settings.putAll(Map.of("security.protocol", "SASL_SSL", "ssl.truststore.type", "PEM", "ssl.truststore.location",

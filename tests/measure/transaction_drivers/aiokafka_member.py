@@ -35,8 +35,8 @@ async def main(addresses: str, group: str, name: str, _protocol: str) -> None:
     copies = group == "copiers"
     producer = AIOKafkaProducer(**common, enable_idempotence=True, transactional_id=name if copies else None)
     consumer = AIOKafkaConsumer(**common, group_id=group, group_instance_id=name if "static" in name else None,
-                                auto_offset_reset="earliest", enable_auto_commit=not copies, metadata_max_age_ms=5000,
-                                isolation_level="read_committed", heartbeat_interval_ms=1000)
+                                auto_offset_reset="earliest", enable_auto_commit=not copies,
+                                isolation_level="read_committed")
     consumer.subscribe(pattern="orders.*")
     await producer.start()
     await consumer.start()

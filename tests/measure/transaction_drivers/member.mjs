@@ -6,13 +6,10 @@ const [folder, addresses, groupId, name] = process.argv.slice(2);
 const {Kafka, logLevel} = createRequire(`${folder}/package.json`)('kafkajs');
 const copies = groupId === 'copiers';
 // The library would write its log to stdout, among the orders.
-const kafka = new Kafka({brokers: addresses.split(','), clientId: groupId, retry: {maxRetryTime: 500},
+const kafka = new Kafka({brokers: addresses.split(','), clientId: groupId,
   logLevel: logLevel.WARN, logCreator: () => ({log}) => console.error(groupId, name, log.message, log.error ?? '')});
-const producer = kafka.producer({idempotent: true, maxInFlightRequests: 1, transactionalId: copies ? name : undefined,
-  retry: {retries: copies ? 5 : 100}});
-// A consumer looks for another coordinator only when its retries are used up, and each of them waits for a fetch.
-const consumer = kafka.consumer({groupId, sessionTimeout: 10000, heartbeatInterval: 1000, maxWaitTimeInMs: 200,
-  retry: {retries: 2}});
+const producer = kafka.producer({idempotent: true, transactionalId: copies ? name : undefined});
+const consumer = kafka.consumer({groupId});
 
 function fail(error) {
   console.error(error);

@@ -12,8 +12,7 @@ def printer(verb: str) -> Callable[[Consumer, list[TopicPartition]], None]:
 
 
 def main(addresses: str, group: str, name: str, protocol: str, authority: str = "", token: str = "") -> None:
-    common = {"bootstrap.servers": addresses, "reconnect.backoff.max.ms": 200, "client.id": group,
-              "topic.metadata.refresh.interval.ms": 5000}
+    common = {"bootstrap.servers": addresses, "client.id": group}
     if token:
         common |= {"security.protocol": "SASL_SSL", "ssl.ca.location": authority, "sasl.mechanism": "PLAIN",
                    "sasl.username": "any", "sasl.password": token}
@@ -22,15 +21,10 @@ def main(addresses: str, group: str, name: str, protocol: str, authority: str = 
                    "sasl.oauthbearer.method": "oidc", "sasl.oauthbearer.token.endpoint.url": url,
                    "sasl.oauthbearer.client.id": "app", "sasl.oauthbearer.client.secret": "any"}
     copies = group == "copiers"
-    # The manual asks transactional producers for this setting (docs/kafka.md).
-    if copies:
-        common["metadata.recovery.strategy"] = "none"
     if group != "readers":
         producer = Producer({**common, "enable.idempotence": True, "transactional.id": name if copies else None})
     if copies:
         producer.init_transactions()
-    if protocol == "classic":
-        common["session.timeout.ms"] = 300_000
     consumer = Consumer({**common, "group.id": group, "group.protocol": protocol, "auto.offset.reset": "earliest",
                          "enable.auto.commit": not copies, "group.instance.id": name if "static" in name else None})
     try:

@@ -11,7 +11,6 @@ import (
 	"net/http"
 	"os"
 	"strings"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/sasl/oauth"
@@ -47,7 +46,7 @@ func fetchJWT(context.Context) (oauth.Auth, error) {
 
 func options(ctx context.Context) []kgo.Opt {
 	all := []kgo.Opt{kgo.SeedBrokers(strings.Split(os.Args[1], ",")...), kgo.ConsumerGroup(os.Args[2]),
-		kgo.ClientID(os.Args[2]), kgo.SessionTimeout(5 * time.Minute), kgo.MetadataMaxAge(5 * time.Second), kgo.ConsumeRegex(),
+		kgo.ClientID(os.Args[2]), kgo.ConsumeRegex(),
 		kgo.ConsumeTopics("orders.*"), kgo.DefaultProduceTopic("copies"), kgo.FetchIsolationLevel(kgo.ReadCommitted()),
 		kgo.OnPartitionsAssigned(printer("got")), kgo.OnPartitionsRevoked(printer("gave")),
 		kgo.OnPartitionsLost(printer("gave")), kgo.WithLogger(kgo.BasicLogger(os.Stderr, kgo.LogLevelWarn, nil))}
