@@ -4,8 +4,8 @@
 #include <chrono>
 #include <thread>
 
+#include "base/size_text.hpp"
 #include "base/wall_clock.hpp"
-#include "protocol/plain_json.hpp"
 #include "state/epochs.hpp"
 
 namespace bellwether::backup {
@@ -39,9 +39,12 @@ Result<NewEpoch> choose_epoch(std::uint64_t reached_ms, std::uint64_t written_ms
   if (behind <= clock_awaited_max) std::this_thread::sleep_for(behind);  // time itself is the condition
   auto chosen = epoch_for(wall_clock_ms(), reached_ms, written_ms);
   if (!chosen || !chosen->doubts_clock || accepts_clock) return chosen;
+  const std::string error =
+      behind > clock_awaited_max
+          ? duration_in_words(static_cast<std::uint64_t>(behind.count())) + " behind the data"
+          : "decades ahead";
   return failure(std::errc::invalid_argument,
-                 "this machine's clock shows " + rfc3339(wall_clock_ms()) + ", but the data reaches up to " +
-                     rfc3339(wanted_ms) +
+                 "this machine's clock is " + error +
                      ". New revisions and ids follow from the clock, so correct it first. If it is right, "
                      "and an earlier clock was wrong, add --accept-clock");
 }
