@@ -4,6 +4,8 @@
 #include <string>
 #include <tuple>
 
+#include "base/assert.hpp"
+
 namespace bellwether::election {
 
 struct Bully::Votes {
@@ -174,6 +176,8 @@ int Bully::rounds_to_yield(const Situation& situation) const {
 Ballot Bully::raise(Ballot promised) {
   const std::uint64_t highest = std::max({leader_.round, promised.round, greatest_round_seen_});
   ballot_ = {.round = highest + 1, .priority = options_.priority, .id = options_.self};
+  // No ballot is used twice (I1). The codec bounds the rounds of other members, so the sum cannot wrap around.
+  BELLWETHER_ASSERT(ballot_ > leader_ && ballot_ > promised);
   leader_ = ballot_;
   happy_ = true;
   suspended_ = false;

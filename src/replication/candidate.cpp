@@ -153,6 +153,8 @@ Candidate::Outcome Candidate::on_decoded(const Core::Decoding& decoded,
 }
 
 void Candidate::graft(NodeId from, const EntryRange& entries) {
+  // A candidate adopts only from a member that has promised a more up-to-date log (C4).
+  BELLWETHER_ASSERT(own_promise_durable_ && promises_.contains(from) && is_behind(from));
   const Index last = core_.log.last();
   const Ballot last_ballot = core_.log.last_ballot();
   const Grafted grafted = core_.log.graft(entries, core_.room);

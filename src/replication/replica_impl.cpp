@@ -266,6 +266,10 @@ void Replica::Impl::act_on(Candidate::Outcome outcome) {
   if (outcome == Candidate::Outcome::gave_up || outcome == Candidate::Outcome::gives_way) step_down();
   if (outcome != Candidate::Outcome::established) return;
   const Candidate::Promises promises = candidate->promises();
+  // A leader owns its ballot (I1), has lost nothing (S6), and has all that its promisers had (I4).
+  BELLWETHER_ASSERT(core.promised.id == core.options.self && core.log.is_whole());
+  for (const auto& [id, promised] : promises)
+    BELLWETHER_ASSERT(!core.log.is_behind(promised.last_ballot, promised.last));
   candidate.reset();
   leader.emplace(core, promises);
   for (const RequestId request : reads.take_unconfirmed()) leader->read(request);
@@ -344,6 +348,8 @@ void Replica::Impl::on(NodeId from, Promise& promise) {
 
 void Replica::Impl::on(NodeId from, const Pull& pull) {
   if (pull.ballot != core.promised) return;
+  // Damage since the promise may have brought back replaced entries, which the candidate would adopt (S6).
+  if (!core.log.is_whole()) return;
   const SnapshotPtr& base = core.log.base();
   if (pull.snapshot && base && pull.snapshot->index == base->index &&
       pull.snapshot->position <= base->state_bytes()) {

@@ -17,7 +17,7 @@ add_library(simulation STATIC
   checks/archive_checks.cpp scenarios/retention.cpp world/archive_threads.cpp world/archives.cpp world/topic_load.cpp
   checks/transaction_checks.cpp world/transaction_clients.cpp
   generators/load.cpp scenarios/bad_days.cpp scenarios/degraded.cpp scenarios/load_stage.cpp world/bandwidth.cpp
-  child.cpp job.cpp plan.cpp shrink.cpp)
+  checks/model_steps.cpp child.cpp job.cpp plan.cpp shrink.cpp)
 target_include_directories(simulation PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
 target_link_libraries(simulation PUBLIC replication storage memory_folder node_hello client_attempts)
 # One seed is one run whatever the compiler: none of them may fuse a multiplication with an addition.

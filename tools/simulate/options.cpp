@@ -148,6 +148,8 @@ class Parser {
             {.names = "--outcomes-only", .help = "don't look at the disks when messages are sent",
              .reader = into_switch(outcomes_only_)},
             {.names = "--trace", .help = "tell the story of the run", .reader = into_switch(life_.trace), .needs = "--seed"},
+            {.names = "--steps", .help = "print the run as steps of the model in tests/model, without forced recoveries",
+             .reader = into_switch(options_.prints_steps), .excludes = {"--scenario", "--trace"}, .needs = "--seed"},
             {.names = "--fingerprints", .help = "print one number that stands for all that happened",
              .reader = into_switch(options_.prints_fingerprints), .excludes = no_scenario},
             {.names = "--keep-going", .help = "go on after a violation", .reader = into_switch(options_.keep_going)},

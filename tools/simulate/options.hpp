@@ -15,6 +15,7 @@ struct Options {
   bool keep_going = false;
   bool shrinks = true;
   bool prints_fingerprints = false;
+  bool prints_steps = false;
 };
 
 struct ParsedOptions {

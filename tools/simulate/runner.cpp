@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "checks/model_steps.hpp"
 #include "child.hpp"
 #include "shrink.hpp"
 #include "summary.hpp"
@@ -129,10 +130,27 @@ int tell_story(const Job& job) {
   }
 }
 
+// The steps up to a violation are printed, too, since the model may reject an earlier one.
+int print_steps(Job job) {
+  ModelSteps steps;
+  job.life.steps = &steps;
+  job.life.faults.off.insert(Fault::recovery);
+  int status = 0;
+  try {
+    run(job);
+  } catch (const Violation& violation) {
+    std::fprintf(stderr, "VIOLATION %s\n", violation.what());
+    status = 1;
+  }
+  std::fputs(steps.text().c_str(), stdout);
+  return status;
+}
+
 }  // namespace
 
 int run_plan(const Options& options) {
   const Job first = options.plan.at(0);
+  if (options.prints_steps) return print_steps(first);
   return first.life.trace ? tell_story(first) : Runner(options).run_all();
 }
 

@@ -20,6 +20,7 @@ struct Outcome {
 
 // Each throws Violation.
 Outcome trio(const Life& life);
+Outcome promisers(const Life& life);
 Outcome duel(const Life& life);
 Outcome quad(const Life& life);
 Outcome campaign(const Life& life);
@@ -55,6 +56,9 @@ inline constexpr Generator generators[] = {
     {"transactions", "a campaign or archives, with transactional producers; it runs only if it is named",
      transactions},
     {"load", "leaders die during floods and catch-ups on limited links; it runs only if it is named", load},
+    {"promisers",
+     "as trio, with damage to the disks of members that have just promised; it runs only if it is named",
+     promisers},
 };
 // The first so many generators take the seeds in turn. With another count, other seeds would have to catch the mutants.
 constexpr std::size_t generators_in_turn = 9;

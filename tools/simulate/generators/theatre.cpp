@@ -234,9 +234,12 @@ void Theatre::stall_disk(NodeId id, double for_units) {
 void Theatre::damage(NodeId id, double share, double down_units) {
   if (!happens(Fault::damage) || !cluster.can_spare_entries_of(id)) return;
   cluster.crash(id);
-  const auto& log = cluster.machine(id).disk.log();
-  cluster.damage(id,
-                 log.base() + 1 + static_cast<Index>(static_cast<double>(log.size() - log.base()) * share));
+  Disk& disk = cluster.machine(id).disk;
+  const Index base = disk.log().base();
+  Random outcome(cluster.shape.life.seed + plan_->planned);
+  if (!outcome.chance(0.7) || !disk.bring_back_replaced(share))
+    cluster.damage(id, base + 1 + static_cast<Index>(static_cast<double>(disk.log().size() - base) * share));
+  if (outcome.chance(0.3)) disk.forget_decisions_after(base + outcome.below(disk.log().size() - base + 1));
   after(down_units, [this, id] { cluster.start(id); });
 }
 

@@ -56,7 +56,7 @@ class Theatre {
   void lengthen_links(NodeId id, double by_units);
   void slow_disk(NodeId id, double slowness);
   void stall_disk(NodeId id, double for_units);
-  // Kills it; `share` of its log is left, if the others have the rest.
+  // Kills it; `share` of its log is left, if the others have the rest. It may be a log from before a truncation.
   void damage(NodeId id, double share, double down_units);
   // Of its decided entries some, if the others have them; `read_after_units` later somebody reads them there.
   void rot(NodeId id, double share, Index count, double read_after_units);

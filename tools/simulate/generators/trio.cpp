@@ -1,4 +1,6 @@
 // Three nodes, one pair (or all) connected at a time, restarts while ballots change hands.
+#include <algorithm>
+
 #include "generators/theatre.hpp"
 
 namespace bellwether::simulation {
@@ -8,8 +10,8 @@ namespace {
 constexpr double trio_seconds = 700;
 
 struct Trio : Theatre {
-  explicit Trio(const Life& life)
-      : Theatre(life, shape_of(life.seed), life.seed * 15485863 + 3),
+  Trio(const Life& life, Shape shape)
+      : Theatre(life, std::move(shape), life.seed * 15485863 + 3),
         restarts(chance.one_of({0.15, 0.35, 0.6})),
         eagerness(chance.one_of({0.0, 0.4, 0.7})) {
     cluster.sync_time = chance.one_of<SyncTime>({{0.2, 2.0}, {0.2, 2.0}, {2.0, 12.0}});
@@ -64,14 +66,30 @@ struct Trio : Theatre {
     if (again) after(duration, [this] { slice(true); });
   }
 
+  // The leader forgets its first decision, and its followers get entries that its own disk lacks.
+  void cut_power_of_new_leader(const Machine& machine, const replication::Output& output) {
+    const auto is_own_first = [&](const auto& decided) {
+      return decided.entry->ballot == machine.leads && std::holds_alternative<Noop>(decided.entry->content);
+    };
+    if (std::ranges::none_of(output.decided, is_own_first) || !chance.chance(0.5)) return;
+    const double until_cut = chance.between(1, 15);
+    stall_disk(machine.id, until_cut + 0.1);
+    after(until_cut, [this, id = machine.id] { bounce(id, 0.5, Crash::lose_all); });
+  }
+
+  void damage_promiser(const Machine& machine, const replication::Output& output) {
+    for (const auto& outgoing : output.messages) {
+      const auto* promise = std::get_if<Promise>(&outgoing.message);
+      if (promise == nullptr || promise->last <= cluster.machine(outgoing.to).disk.log().size()) continue;
+      after(chance.between(0, 1), [this, id = machine.id] { damage(id, chance.real(), 0.1); });
+    }
+  }
+
   double restarts;
   double eagerness;
 };
 
-}  // namespace
-
-Outcome trio(const Life& life) {
-  Trio play(life);
+Outcome run(Trio& play) {
   play.clients.add_producer(play.chance.one_of({6.0, 15.0}));
   play.clients.add_plain(25.0);
   play.clients.add_reader(10.0);
@@ -81,6 +99,25 @@ Outcome trio(const Life& life) {
   play.after(play.chance.between(10, 40), [&] { play.slice(true); });
   play.cluster.run_to(units(trio_seconds));
   return play.finish();
+}
+
+}  // namespace
+
+Outcome trio(const Life& life) {
+  Trio play(life, Trio::shape_of(life.seed));
+  return run(play);
+}
+
+// A promise carries no entries here, so every candidate that is behind has to ask for them afterwards.
+Outcome promisers(const Life& life) {
+  Shape shape = Trio::shape_of(life.seed);
+  shape.small_transfer_bytes = 0;
+  Trio play(life, shape);
+  play.cluster.on_output = [&play](const Machine& machine, const replication::Output& output) {
+    play.cut_power_of_new_leader(machine, output);
+    play.damage_promiser(machine, output);
+  };
+  return run(play);
 }
 
 }  // namespace bellwether::simulation

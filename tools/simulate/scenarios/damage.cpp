@@ -308,6 +308,42 @@ void a_member_that_is_being_removed_is_asked_too(const Life& life) {
                        "the other one catches up");
 }
 
+// The model found this: a promiser restarted with a replaced entry, and the candidate took it for the promised log.
+void a_damaged_promiser_sends_no_entries(const Life& life) {
+  Stage stage(shape_of(life, 3), false);
+  Cluster& cluster = stage.cluster;
+  const NodeId promiser = stage.steady_leader();
+  const Index shared = stage.replica(promiser).last();
+  stage.cut_all_of(promiser, true);
+  place_plain_entry(stage, promiser);
+  stage.next_leader(20);
+  cluster.run_for(rounds(3));
+  cluster.heal_all();
+  stage.wait_until(
+      [&] {
+        return cluster.machine(promiser).disk.log().size() > shared &&
+               stage.replica(promiser).decided() > shared;
+      },
+      20, "the entry is replaced");
+  cluster.run_for(rounds(2));
+  stage.cut_all_of(promiser, true);
+  cluster.crash(promiser);
+  stage.expect(cluster.machine(promiser).disk.bring_back_replaced(1), "the replaced entry is back");
+  cluster.start(promiser);
+  cluster.on_output = [&](const Machine&, const replication::Output& output) {
+    for (const auto& outgoing : output.messages)
+      stage.expect(!std::holds_alternative<Suffix>(outgoing.message), "S6: the promiser ignores the request");
+  };
+  cluster.step(promiser, [shared](replication::Replica& replica) {
+    const Ballot ballot = replica.promised();
+    replica.on_message(ballot.id,
+                       Pull{.ballot = ballot, .last = shared + 1, .last_ballot = ballot, .decided = shared});
+  });
+  cluster.on_output = nullptr;
+  cluster.heal_all();
+  expect_whole(stage, promiser, shared + 1);
+}
+
 }  // namespace
 
 std::vector<Scenario> damage_scenarios() {
@@ -323,6 +359,7 @@ std::vector<Scenario> damage_scenarios() {
        a_node_that_has_all_again_finds_it_out_by_itself},
       {"damaged-longer", "T29", "entries that nobody else has are not waited for",
        entries_that_nobody_else_has_are_not_waited_for},
+      {"damaged-promiser", "S6", "a damaged promiser sends no entries", a_damaged_promiser_sends_no_entries},
       {"rot", "S6", "what cannot be read any more comes from the others",
        what_cannot_be_read_comes_from_the_others},
       {"rot-dropped", "S6", "who has dropped it is not the only one asked",

@@ -5,6 +5,7 @@
 #include <utility>
 #include <variant>
 
+#include "checks/model_steps.hpp"
 #include "world/byte_disk.hpp"
 #include "world/violation.hpp"
 
@@ -92,6 +93,7 @@ void Cluster::write_initial_log() {
     if (i <= shape.voters) append(PromoteMember{id});
   }
   checkers_.on_initial_log(log);
+  if (shape.life.steps != nullptr) shape.life.steps->on_initial_log(log);
   for (std::uint64_t i = 1; i <= count; ++i) {
     Disk disk(shape.life.mutant, shape.producer_limits);
     disk.make_durable(replication::PromiseRecord{ballot});
@@ -186,6 +188,7 @@ void Cluster::start(NodeId id) {
   machine.was_handing_over = machine.leaving = false;
   machine.paused = false;
   tell([&] { return "node " + text(id) + " starts: " + text(machine.disk); });
+  if (shape.life.steps != nullptr) shape.life.steps->on_start(id, stable);
   machine.replica = std::make_unique<Replica>(options_of(machine), stable, now());
   machine.replica->on_room(machine.room);
   machine.replica->on_remembered_levels(machine.remembered_levels);
@@ -380,6 +383,7 @@ void Cluster::drain(Machine& machine, const std::vector<NodeId>& voters_before) 
 
 void Cluster::drain_checked(Machine& machine, const std::vector<NodeId>& voters_before) {
   Output output = machine.replica->take_output();
+  if (shape.life.steps != nullptr) shape.life.steps->on_output(machine.id, output);
   const Ballot promised_before = machine.greatest_promised;
   note(output.records.size() * 64 + output.messages.size() * 8 + output.answers.size());
   checkers_.on_records(machine, output.records);
@@ -534,7 +538,10 @@ void Cluster::set_room(NodeId id, replication::Room room) {
 }
 
 void Cluster::report_durable(NodeId id, RecordNumber upto) {
-  step(id, [upto](Replica& replica) { replica.on_durable(upto); });
+  step(id, [id, upto, steps = shape.life.steps](Replica& replica) {
+    if (steps != nullptr) steps->on_durable(id, upto);
+    replica.on_durable(upto);
+  });
 }
 
 // ---- what there is to see

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <variant>
 
+#include "checks/model_steps.hpp"
 #include "protocol/urgent_messages.hpp"
 #include "world/byte_disk.hpp"
 #include "world/cluster.hpp"
@@ -278,7 +279,10 @@ void Cluster::deliver(NodeId from, NodeId to, const std::shared_ptr<const Messag
   if (network.is_cut(from, to) || incarnation < machines_.at(from).first_heard) return;
   note(number(to) << 16 | message->index());
   tell([&] { return text(from) + " > " + text(to) + "  " + text(*message); });
-  step(to, [from, message](Replica& replica) { replica.on_message(from, *message); });
+  step(to, [from, to, message, steps = shape.life.steps](Replica& replica) {
+    if (steps != nullptr) steps->on_received(to, from, *message);
+    replica.on_message(from, *message);
+  });
 }
 
 // ---- answers

@@ -112,10 +112,14 @@ void Disk::make_durable(const Record& record) {
     for (const EntryPtr& entry : append->entries) log_.push_back(entry);
   } else if (const auto* truncate = std::get_if<TruncateRecord>(&record)) {
     note_former(truncate->from);
+    replaced_after_ = {stable_.ballots().last_ballot(), stable_.last()};
+    replaced_.clear();
+    for (Index index = truncate->from; index <= log_.size(); ++index) replaced_.push_back(log_[index - 1]);
     log_.resize(truncate->from - 1);
   } else if (const auto* compact = std::get_if<CompactRecord>(&record)) {
     log_.drop_upto(compact->base->index);
   } else if (const auto* install = std::get_if<InstallRecord>(&record)) {
+    replaced_.clear();
     log_.replace_by(install->base->index, install->base->ballot);
   } else if (const auto* lost = std::get_if<LostRecord>(&record); lost != nullptr && lost->end.index == 0) {
     went_back_ = false;
@@ -198,6 +202,18 @@ void Disk::lose_from(Index from) {
   for (Index index = from; index <= log_.size(); ++index) lost_.emplace(index, log_[index - 1]->ballot);
   keep_upto(from - 1, stable_.decided());
   make_durable(LostRecord{lost});
+}
+
+bool Disk::bring_back_replaced(double share) {
+  const Index previous = replaced_after_.index;
+  if (replaced_.empty() || previous < log_.base() || !holds(previous, replaced_after_.ballot)) return false;
+  std::vector<EntryPtr> entries = std::exchange(replaced_, {});
+  lose_from(previous + 1);
+  make_durable(
+      LostRecord{std::max(stable_.lost(), LogEnd{entries.back()->ballot, previous + entries.size()})});
+  entries.resize(1 + static_cast<std::size_t>(share * static_cast<double>(entries.size() - 1)));
+  make_durable(AppendRecord{.first = previous + 1, .entries = std::move(entries)});
+  return true;
 }
 
 bool Disk::start_as(const StableState& found) {

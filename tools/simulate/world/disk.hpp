@@ -2,6 +2,7 @@
 // synced and a random prefix of the rest (consensus.md S1, S2).
 #pragma once
 
+#include <algorithm>
 #include <deque>
 #include <optional>
 #include <set>
@@ -58,6 +59,11 @@ class Disk {
   void make_durable(const replication::Record& record);  // at once: how a simulation prepares a disk
   // Damage, found when the node starts: the entries from `from` on cannot be read any more (consensus.md S6).
   void lose_from(Index from);
+  // The damage lies before the last truncation, so this share of the entries that it removed is back, but at least one.
+  // Returns false if a later base or truncation rules that out.
+  bool bring_back_replaced(double share);
+  // The record that said more was decided came after the damage.
+  void forget_decisions_after(Index decided) { keep_upto(log_.size(), std::min(decided, stable_.decided())); }
   // The start of a harmed disk, likewise. True: it has lost entries.
   bool start_as(const replication::StableState& found);
   bool has_lost(Index index, Ballot ballot) const;  // as long as it has not made good for it
@@ -90,6 +96,9 @@ class Disk {
   Index dropped_ = 0;  // the base that it had before
   std::map<Index, replication::SnapshotPtr> snapshots_;
   std::map<std::pair<Index, Ballot>, EntryPtr> former_;  // entries that are not in the log any more
+  // The last truncation removed these entries, which followed `replaced_after_`.
+  std::vector<EntryPtr> replaced_;
+  replication::LogEnd replaced_after_;
   std::deque<replication::NumberedRecord> pending_;
   std::optional<RecordNumber> syncing_;
   std::optional<RecordNumber> last_written_;
