@@ -89,7 +89,7 @@ class TwoNodes(Recovering):
         self.refused(self.survivor, "--accept-loss", words=["--confirm " + self.old[:8]])
         self.refused(self.survivor, "--accept-loss", "--confirm", "yes", words=["nothing was changed"])
         self.flip_a_bit(self.survivor)
-        self.refused(self.survivor, "--accept-loss", *word, words=["is damaged"])
+        self.refused(self.survivor, *word, words=["is damaged"])
         self.flip_a_bit(self.survivor)  # back again
 
     def test_survivor_goes_on_with_consent_and_the_dead_one_comes_back_anew(self):

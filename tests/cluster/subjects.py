@@ -12,7 +12,7 @@ TOPICS = ("append_to log_calls log_retention committed_reads kafka kafka_transac
 SECURITY = "secret securing revocation rights audit closed_network forgotten_secret kafka_closed logins*"
 DISKS = ("storage damage repair power_cut disk_faults full_disk retention* archive release old_copies volume purge "
          "lost_files")
-BACKUPS = "backup* logs_restored topic_copies release"
+BACKUPS = "backup* logs_restored offset_skips rebuild topic_copies release"
 
 SUBJECTS = {
     "src/access": SECURITY,
@@ -30,11 +30,12 @@ SUBJECTS = {
     "src/backup": BACKUPS,
     "src/bucket": "backup_bucket release start_files",
     "src/client": "clients ctl_failover killing files library log_tools jobs beliefs published_ports "
-                  "logins_programs",
+                  "logins_programs one_address",
     "src/compaction": "compaction combinations",
     "src/ctl": f"{BACKUPS} clients ctl_failover group_repair jobs keys_as_text kafka_transactions locks log_tools "
                "manual packaging reading recover retention_settings revocation secret services spellings storage "
-               "typing_mistakes waits watch purge doctor beliefs published_ports logins_programs data_owner",
+               "typing_mistakes waits watch purge doctor beliefs published_ports logins_programs data_owner "
+               "one_address",
     "src/election": f"{FAILOVER} links",
     "src/json_input": "topic_copies keys_as_text console_calls",
     "src/library": "library examples start beliefs logins_programs",

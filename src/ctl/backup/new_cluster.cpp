@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "ctl/confirmation.hpp"
+#include "ctl/output.hpp"
 #include "settings/readers.hpp"
 
 namespace bellwether::ctl {
@@ -35,6 +37,14 @@ settings::Flag accept_clock_flag(Options& options) {
           .help = "proceed although this machine's clock contradicts the times in the data",
           .reader = settings::into_switch(options.accept_clock),
           .needs = "--data-dir"};
+}
+
+std::string why_no_recovery(const Options& options, const std::string& plan, const std::string& cluster) {
+  constexpr std::size_t confirmed_digits = 8;
+  if (write_to_stdout(plan) == Written::failed) return "stdout cannot be written; nothing was changed";
+  if (!options.accept_loss) return "nothing was changed: --accept-loss is needed to do it";
+  return why_unconfirmed(options, cluster.substr(0, confirmed_digits),
+                         "the beginning of the old cluster's name");
 }
 
 std::string line_about_skips(const state::Topics& topics, const std::vector<Offset>& skips) {

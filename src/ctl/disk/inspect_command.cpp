@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "ctl/commands.hpp"
+#include "ctl/disk/damaged_directory.hpp"
 #include "ctl/disk/inspect_view.hpp"
 #include "ctl/output.hpp"
 #include "ctl/topics/message_line.hpp"
@@ -66,6 +67,12 @@ int dump(const Options& options, storage::Folder& folder, const storage::Inspect
   return 0;
 }
 
+// With these lines, an operator can choose among several damaged members.
+std::string what_is_left(const Options& options) {
+  const auto plan = plan_with_progress(options.directory);
+  return plan ? what_a_rebuild_keeps(*plan) : plan.error().what + "\n";
+}
+
 int verify(const Options& options, storage::Folder& folder, const storage::Inspection& found) {
   auto verified = storage::verify_log(folder, found, [&](const storage::SegmentHeader& segment) {
     if (!options.json && stdout_has_colour()) {
@@ -84,6 +91,8 @@ int verify(const Options& options, storage::Folder& folder, const storage::Inspe
     text += verified.repaired.empty()
                 ? "verified: every record of every segment is intact\n"
                 : "verified: every entry can be read, damaged ones from their repair files\n";
+  else
+    text += what_is_left(options);
   return written(text, status);
 }
 
@@ -98,7 +107,10 @@ int run_inspect(const Options& options) {
   if (!options.dump.empty()) return dump(options, folder, found);
   if (options.verify) return verify(options, folder, found);
   if (options.json) return written(json_of_inspection(found, nullptr), found.problem.empty() ? 0 : 1);
-  if (const int status = written(show_inspection(found), 0); status != 0) return status;
+  if (const int status =
+          written(show_inspection(found) + (found.problem.empty() ? "" : what_is_left(options)), 0);
+      status != 0)
+    return status;
   return found.problem.empty() ? 0 : not_done(found.problem);
 }
 

@@ -10,7 +10,7 @@
 #include "base/wall_clock.hpp"
 #include "ctl/backup/new_cluster.hpp"
 #include "ctl/commands.hpp"
-#include "ctl/confirmation.hpp"
+#include "ctl/disk/damaged_directory.hpp"
 #include "ctl/disk/ownership.hpp"
 #include "ctl/output.hpp"
 #include "replication/reset.hpp"
@@ -22,10 +22,6 @@ namespace bellwether::ctl {
 namespace {
 
 using storage::Survivor;
-
-constexpr std::size_t word_digits = 8;
-
-std::string word_of(const Survivor& survivor) { return survivor.identity.cluster.substr(0, word_digits); }
 
 std::string member_line(NodeId id, const state::Member& member, NodeId self) {
   return "  node " + std::to_string(number(id)) + "  " + member.address +
@@ -137,17 +133,19 @@ int carry_out(const Options& options, storage::DataDirectory& directory, Survivo
 }
 
 int recover(const Options& options, storage::DataDirectory& directory) {
+  if (backup::has_begun_rebuild(directory.path())) return finish_rebuilding(directory);
   backup::UsedOffsets used;
   const auto survivor = examine(directory, used);
+  // A recovery in place needs no disk space, so it comes first wherever a start could go on after the damage.
+  if (const std::string damage = survivor ? "" : damage_to_rebuild(directory); !damage.empty())
+    return rebuild_directory(options, directory, damage);
   if (!survivor)
     return not_done(
         settings::with_permission_advice(survivor.error().what + ". Nothing was changed", directory.path()));
-  if (write_to_stdout(what_is_there(*survivor, directory.path()) + planned_skips(options, *survivor, used) +
-                      what_it_means) == Written::failed)
-    return not_done("stdout cannot be written; nothing was changed");
-  if (!options.accept_loss) return not_done("nothing was changed: --accept-loss is needed to do it");
-  const std::string word = word_of(*survivor);
-  const std::string why = why_unconfirmed(options, word, "the beginning of the old cluster's name");
+  const std::string why = why_no_recovery(
+      options,
+      what_is_there(*survivor, directory.path()) + planned_skips(options, *survivor, used) + what_it_means,
+      survivor->identity.cluster);
   if (!why.empty()) return not_done(why);
   return carry_out(options, directory, *survivor, used);
 }
@@ -157,7 +155,8 @@ int recover(const Options& options, storage::DataDirectory& directory) {
 int run_recover(const Options& options) {
   const std::filesystem::path path = options.directory;
   std::error_code error;
-  if (!std::filesystem::is_directory(path / "log", error) && error != std::errc::permission_denied)
+  if (!std::filesystem::is_directory(path / "log", error) && error != std::errc::permission_denied &&
+      !backup::has_begun_rebuild(path))
     return not_done(path.string() + " is not a data directory of a node: it has no directory named log");
   // Only root can give the new files to the node's user afterwards.
   const bool is_root = ::geteuid() == 0;

@@ -26,7 +26,8 @@ std::string with_way_out(const Error& damage) {
          ". This node must not vote under its old identity, and does not start. If a majority of its cluster "
          "runs without it, start it with --rejoin: it keeps what is in its directory in a folder there and "
          "joins as a new member in place of the old one, which gets everything from the others. If it was "
-         "the only member, its directory is the only copy, and --rejoin cannot help";
+         "the only member, its directory is the only copy: bellwetherctl recover --data-dir DIR shows what "
+         "can be kept";
 }
 
 Result<void> check_log_of_nobody(const storage::DataDirectory& directory) {
