@@ -19,7 +19,7 @@ jobs:
       matrix:
         options: >-
           ${{ fromJSON((github.event_name == 'push' || github.event_name == 'pull_request') && '["--ci"]' ||
-          '["--part lint", "--part seeds", "--part upgrades", "--part thorough", "--part mutants", "--part asan"]') }}
+          '["--part lint", "--part seeds", "--part model", "--part upgrades", "--part thorough", "--part mutants", "--part asan"]') }}
     runs-on: ubuntu-latest
     container:
       image: debian:12

@@ -34,7 +34,7 @@ LABELS = {
 # Files here matter only to the tests that compile, import or read them, and to the checks that always run.
 SELF_CONTAINED = ("docs/internals", "tests/faults", "tests/layering", "tests/measure", "tests/mutants",
                   "tests/simulation", "tests/unit", "tools/lint-exempt.txt", "tools/memory_folder",
-                  "tools/simulate", "tools/landing", "tests/cluster/slow.txt")
+                  "tools/simulate", "tools/landing", "tests/cluster/slow.txt", "tests/model")
 TARGETS = {"cluster": {"cluster_programs"}, "fuzz": {"fuzzers"}, "instructions": {"bellwether-micro-load"},
            "shipping": {"cluster_programs", "bellwether_static", "bellwether_shared"}}
 
