@@ -9,7 +9,7 @@ from xml.sax.saxutils import escape
 
 TOP = pathlib.Path(__file__).resolve().parents[2]
 STAND_INS = ("tools/setup", "tools/build", "tools/lint", "tools/mutants", "tools/faults", "bin/micromamba",
-             "bin/clang-format")
+             "bin/clang-format", "tests/model/follow.py", "tests/model/check.py")
 PATCH = "--- /dev/null\n+++ b/new\n@@ -0,0 +1 @@\n+line\n"
 
 
@@ -67,7 +67,15 @@ class Runner(unittest.TestCase):
         self.assertTrue((self.top / "build/tested").exists())
         said = self.shell("tools/landing start HEAD && tools/landing start HEAD && tools/test --ci")
         self.assertRegex(said, rf"\d:\d\d  upgrade from {self.release}\n")
-        self.assertNotIn("tools/mutants", said)
+        self.assertNotIn("tools/mutants --share", said)
+
+    def test_the_model_always_follows_runs_but_is_searched_only_after_a_change(self) -> None:
+        said = self.shell("tools/test --ci")
+        self.assertIn("tests/model/follow.py", said)
+        self.assertNotIn("tests/model/check.py", said)
+        self.write("tests/model/consensus.pml", "")
+        self.commit()
+        self.assertIn("tests/model/check.py", self.shell("tools/test --ci"))
 
     def test_a_new_format_always_gets_the_upgrade(self) -> None:
         self.write("src/format.hpp", "constexpr std::uint32_t log_version = 7;\n")
