@@ -72,6 +72,19 @@ class KafkaTransactions(SharedClusterTest, WithTransactions):
         self.assertIsNone(add_offsets("other").kafka.receive_frame())
         self.assertEqual(0, slow.end(True))
 
+    def test_a_new_leader_wakes_librdkafka_for_an_inherited_transaction(self) -> None:
+        """The producer hung if the leader stopped between its AddOffsetsToTxn and the close."""
+        stuck, successor = self.start_producer(1), self.followers[0]
+        self.assertEqual(0, stuck.kafka.ask(ADD_OFFSETS_TO_TXN, 0, group=self.name, **stuck.name)["error"])
+        busy, java, silent = (self.connect(successor) for _ in range(3))
+        for kafka in (busy, java, silent):
+            kafka.ask(API_VERSIONS, 3, software="apache-kafka-java" if kafka is java else "librdkafka")
+        busy.ask(FIND_COORDINATOR, 1, key=self.name, kind=1)
+        self.move_leader(successor)
+        self.assertIsNone(silent.receive_frame())
+        self.assertEqual([0, 0], [kafka.ask(API_VERSIONS, 0)["error"] for kafka in (busy, java)])
+        self.assertEqual(0, self.twin_of(stuck, successor).end(False))
+
     def each_call(self, producer: Transactor, version: int) -> list[int]:
         """Runs a whole transaction, and returns the error codes. A call uses its last version if that is lower."""
         ask, name = producer.kafka.ask, producer.name

@@ -16,9 +16,10 @@ Server::Server(service::Service& service, const asio::any_io_executor& executor,
                                                     options.consumer_session_timeout)) {
   shared_->inside = options.inside;
   shared_->reauthentication_timeout = options.reauthentication_timeout;
-  membership_ = service.when_member([this, &service] {
+  membership_ = service.when_member([this, &service, executor] {
     if (service.logs() != nullptr)
-      leadership_ = service.logs()->watch_leadership([this] { shared_->follow_leadership(); });
+      leadership_ =
+          service.logs()->watch_leadership([this, executor] { shared_->follow_leadership(executor); });
   });
   ApiTable& apis = shared_->apis;
   add_api_versions(apis);
@@ -44,7 +45,10 @@ Server::Server(service::Service& service, const asio::any_io_executor& executor,
   runtime_->start();
 }
 
-Server::~Server() { runtime_->stop(); }
+Server::~Server() {
+  runtime_->stop();
+  shared_->wakeups.clear();
+}
 
 std::shared_ptr<transport::Session> Server::make(transport::Stream stream, transport::Standing standing,
                                                  std::shared_ptr<transport::MemoryBudget> memory) {

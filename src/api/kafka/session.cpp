@@ -79,19 +79,39 @@ Index SharedState::decided() const {
 
 void SharedState::stop() {
   is_stopping = true;
+  wakeups.clear();
   std::vector<std::shared_ptr<Session>> all;
   for (Session* session : sessions) all.push_back(session->shared_from_this());
   for (const auto& session : all) session->interrupt();
 }
 
-void SharedState::follow_leadership() {
+void SharedState::follow_leadership(const asio::any_io_executor& executor) {
   const auto leadership = service.logs()->leadership();
   if (leadership.is_here()) {
     for (Session* session : sessions) session->on_leading(leadership.epoch);
   }
+  if (leadership.is_here() && std::exchange(led_epoch, leadership.epoch) != leadership.epoch) {
+    wakeups.clear();
+    // The second time is for a producer that has reconnected late, after its longest backoff.
+    for (const int seconds : {3, 15})
+      wakeups.emplace_back(executor, std::chrono::seconds(seconds),
+                           [this, upto = decided()] { wake_producers(upto); });
+  }
   const bool was_cut_off = std::exchange(is_cut_off, leadership.cut_off_since.has_value());
   if (!is_cut_off || was_cut_off) return;
   for (Session* session : sessions) session->close_soon();
+}
+
+void SharedState::wake_producers(Index inherited_upto) const {
+  if (is_stopping || service.logs() == nullptr || !service.logs()->leadership().is_here()) return;
+  bool may_hang = false;
+  service.logs()->transactions().visit_open([&](const state::OpenTransaction& open) {
+    may_hang = open.opened_at <= inherited_upto && !open.has_offsets;
+    return !may_hang;
+  });
+  for (Session* session : sessions) {
+    if (may_hang && session->is_silent_librdkafka()) session->close_after_responses();
+  }
 }
 
 Session::Session(transport::Stream stream, transport::Standing standing,
@@ -152,6 +172,11 @@ void Session::close_soon() {
 void Session::on_leading(std::int32_t epoch) {
   client_->note.on_leading(shared_->decided());
   if (client_->note.is_outdated_in(epoch)) close_soon();
+}
+
+bool Session::is_silent_librdkafka() const {
+  return client_->is_librdkafka && !is_past_handshake_ &&
+         Clock::now() - last_input_ > std::chrono::seconds(1);
 }
 
 void Session::interrupt() {

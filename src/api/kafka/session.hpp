@@ -8,6 +8,7 @@
 #include <asio/awaitable.hpp>
 #include <asio/steady_timer.hpp>
 #include <chrono>
+#include <list>
 #include <map>
 #include <memory>
 #include <optional>
@@ -42,7 +43,10 @@ struct SharedState {
   void stop();
   // Closes all connections when this node is isolated, because some clients try no other broker while they
   // are connected (KA2). Also tells the connections when this node begins to lead (TX6).
-  void follow_leadership();
+  void follow_leadership(const asio::any_io_executor& executor);
+  // The former leader may have stopped before it could wake a producer of librdkafka (awaited_offsets.hpp). That producer
+  // connects to this one, and sends nothing. So such connections are closed if a transaction from before has no offsets yet.
+  void wake_producers(Index inherited_upto) const;
 
   service::Service& service;
   const transport::ConnectionLimits limits;
@@ -52,6 +56,8 @@ struct SharedState {
   ApiTable apis;
   std::set<Session*> sessions;
   std::map<std::string, transport::Clock::time_point> warned;
+  std::int32_t led_epoch = -1;
+  std::list<transport::Deadline> wakeups;
   bool is_stopping = false;
   bool is_cut_off = false;
 };
@@ -67,6 +73,7 @@ class Session : public transport::Session, public Connection, public std::enable
   void close_soon();
   void interrupt();
   void on_leading(std::int32_t epoch);
+  bool is_silent_librdkafka() const;
 
   bool is_open() const override { return is_open_; }
   std::size_t output_share() const override { return memory_.output_share(); }
