@@ -50,6 +50,7 @@ void StoreService::remove_group(std::string name, const GrantPtr& grant, OnOutco
 
 void StoreService::run(const command::Command& command, const GrantPtr& grant, OnOutcome done,
                        const Requester& requester) {
+  ++commands_received_;
   if (!grant) return run(command, std::move(done), requester.trace);
   if (auto refusal = refuse_command(grant, command)) return done(tl::unexpected(*std::move(refusal)));
   if (const auto* open = std::get_if<command::Open>(&command)) {

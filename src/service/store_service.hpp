@@ -89,6 +89,8 @@ class StoreService {
   // Returns the highest revision that a client can have heard of from this member. A follower relays the outcome of a
   // write before its own store has the write.
   virtual Revision known_revision() { return snapshot().revision(); }
+  // Returns how many commands the clients of this member have sent.
+  std::uint64_t commands_received() const { return commands_received_; }
   // Returns the revision up to which all watches have been notified. It lags the store while notifications are in progress.
   virtual Revision told_upto() const { return 0; }
   // A compaction may drop events while their watches wait to be woken. Within `changed` of such a watch, this
@@ -112,6 +114,8 @@ class StoreService {
   void read_for(const GrantPtr& grant, const Need& need, Freshness freshness, OnStore done);
   void check_ownership(Freshness freshness, const GrantPtr& grant, const std::vector<SessionId>& used,
                        const Requester& requester, OnChecked done);
+
+  std::uint64_t commands_received_ = 0;
 };
 
 template <typename Size, typename Look, typename Done>

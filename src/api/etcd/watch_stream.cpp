@@ -91,11 +91,10 @@ void WatchStream::on_message(std::string_view message) {
                                [this] { return requester(); });
 }
 
-// Clients such as jetcd write without waiting for `created`, so a watch from now on starts at its arrival (WA2). A member
-// that is behind catches up first, or it would report old events. A progress report needs the latest revision, and all
-// requests take the same way, because their responses come in order. Without a leader the member's own store serves.
+// A watch from now on and a progress report need the latest revision. All requests take the same way, because their
+// responses come in order. Without a leader the member's own store serves.
 void WatchStream::add_request(Ptr<WatchRequest> request) {
-  requests_.push_back({std::move(request), std::nullopt});
+  requests_.push_back({std::move(request), std::nullopt, shared_.service.store()->commands_received()});
   if (shared_.service.sync_state() != service::SyncState::behind)
     requests_.back().arrival = shared_.service.store()->known_revision();
   if (++requests_in_turn_ == requests_per_turn) pauses_.begin();
@@ -106,9 +105,14 @@ void WatchStream::add_request(Ptr<WatchRequest> request) {
   });
 }
 
+// A follower may lack a write that another member has acknowledged, so its watch starts at the latest revision. But that
+// may include a write that came after the watch, since clients such as jetcd do not wait for `created` (WA2).
 void WatchStream::serve_request(const state::Store& store) {
-  const auto [request, arrival] = std::move(requests_.front());
+  auto [request, arrival, commands_before] = std::move(requests_.front());
   requests_.pop_front();
+  const service::TopicService* topics = shared_.service.logs();
+  const bool leads = topics != nullptr && topics->leadership().is_here();
+  if (!leads && shared_.service.store()->commands_received() == commands_before) arrival.reset();
   if (request->has_create_request())
     create(request->create_request(), store, arrival.value_or(store.revision()));
   if (request->has_cancel_request()) cancel(request->cancel_request().watch_id(), store.revision());

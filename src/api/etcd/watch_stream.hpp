@@ -65,6 +65,7 @@ class WatchStream : public grpc::Handler {
     Ptr<etcdserverpb::WatchRequest> request;
     // The request has arrived at this revision. It is unknown at a member that is behind.
     std::optional<Revision> arrival;
+    std::uint64_t commands_before = 0;
   };
 
   // A timer that calls a function of the stream once, however often it is set meanwhile.

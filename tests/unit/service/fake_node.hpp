@@ -32,6 +32,7 @@ class FakeStore : public StoreService {
     told = store.revision();
   }
   void read(Freshness freshness, OnStore done) override {
+    if (before_next_read) std::exchange(before_next_read, nullptr)();
     asked = freshness;
     if (freshness != Freshness::present) asked_for_client = freshness;
     if (freshness == Freshness::present && own_copy) return done(*own_copy);
@@ -70,6 +71,7 @@ class FakeStore : public StoreService {
   WorkService* work = &at_once;
   state::Store store;
   std::optional<state::Store> own_copy;  // of a member that is behind
+  std::function<void()> before_next_read;
   std::optional<state::Store> overtaken;
   Revision told = 1;
   bool ends = false;

@@ -15,7 +15,7 @@ class EtcdWatch : public EtcdTest {
   void put(const std::string& key, std::string_view value = "x") {
     command::Transaction transaction;
     transaction.operations.push_back(command::Put{.key = key, .value = value, .always = true});
-    node.keys.run(transaction, [](const auto&) {});
+    node.store()->run(transaction, nullptr, [](const auto&) {});
   }
   void remove(const std::string& key) {
     command::Transaction transaction;
@@ -79,18 +79,27 @@ TEST_F(EtcdWatch, WaitsForTheLatestStoreIfThereIsALeader) {
       << "without a leader it is what this member has";
 }
 
-// jetcd does not wait for `created`, and missed the put that was committed while its watch waited for the leader.
-TEST_F(EtcdWatch, FromNowOnBeginsAtItsArrivalUnlessTheMemberIsBehind) {
-  put("a");
+// A follower once reported a put that another member had acknowledged before the watch was sent.
+TEST_F(EtcdWatch, FromNowOnLeavesOutWhatAnotherMemberHasAcknowledged) {
   node.keys.own_copy = node.keys.store;
-  put("b");
+  put("a");
+  FakeCall call(*service, "/etcdserverpb.Watch/Watch");
+  call.ask(create("a", "z"));
+  EXPECT_EQ(events_of(call.take<WatchResponse>()), "[0 created]");
+}
+
+// jetcd does not wait for `created`, and missed the put that was committed while its watch waited for the leader.
+TEST_F(EtcdWatch, FromNowOnReportsAWriteThatFollowsItUnlessTheMemberIsBehind) {
+  put("a");
+  node.keys.before_next_read = [this] { put("b"); };
   FakeCall call(*service, "/etcdserverpb.Watch/Watch");
   call.ask(create("a", "z"));
   const auto responses = call.take<WatchResponse>();
   EXPECT_EQ(events_of(responses), "[0 created][0 b]");
   EXPECT_EQ(responses.at(0).header().revision(), 2);
   node.sync = service::SyncState::behind;
-  call.ask(create("a", "z"));
+  node.keys.before_next_read = [this] { put("z"); };
+  call.ask(create("z"));
   EXPECT_EQ(events_of(call.take<WatchResponse>()), "[1 created]");
 }
 
