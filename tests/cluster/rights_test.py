@@ -163,13 +163,15 @@ class PermissionTable(ClusterTest):
 
     def by_syslog(self, token: str) -> bool:
         """Syslog has no answers. The node closes the connection when it has stored the line, or refused it."""
-        before = self.node.status()["next_offset"]
+        # A follower's own status may show the line a moment later, so the leader is asked.
+        leader = self.cluster.by_id(self.node.leader_id())
+        before = leader.status()["next_offset"]
         with self.log_in_and_say(b"<13>Dec 18 10:00:01 host app: hello\n", token) as connection:
             try:
                 connection.unwrap()
             except OSError:
                 pass
-        return bool(self.node.status()["next_offset"] > before)
+        return bool(leader.status()["next_offset"] > before)
 
     def by_kafka(self, name: str, token: str) -> bool:
         """A stranger is closed without an answer. A token is refused by one of Kafka's codes for that."""
