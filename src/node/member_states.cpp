@@ -51,6 +51,7 @@ void MemberStates::on_accept(const Accept& accept) {
 
 void MemberStates::on_step(const replication::Replica& replica, Time now) {
   stepped_at_ = now;
+  leader_ = replica.leader().value_or(nobody);
   follow_majority(replica, now);
   if (now - others_observed_at_ >= others_observed_every) observe_others(replica, now);
   committed_ = std::max(replica.decided(), committed_by_others_);
@@ -108,13 +109,25 @@ std::string MemberStates::release_of(NodeId member) const {
   return members_.contains(member) ? members_.at(member).release : std::string();
 }
 
+// A member learns that its uplink is slow only once it has consumers. It then sends them back by the same rule.
+bool MemberStates::takes_consumers(NodeId member) const {
+  const auto full_rate_of = [this](NodeId id) -> std::optional<std::uint64_t> {
+    if (id == self_) return uplink_.full_rate;
+    return members_.contains(id) ? members_.at(id).report.full_uplink_rate : std::nullopt;
+  };
+  const auto rate = full_rate_of(member);
+  if (!rate || (member != self_ && !uplink_.healthy.contains(member))) return false;
+  return *rate == 0 || *rate >= full_rate_of(leader_).value_or(0) / 3;
+}
+
 service::TopicService::MemberState MemberStates::of(NodeId member) const {
   const auto found = members_.find(member);
   if (found == members_.end()) return {.is_in_sync = false};
   const Member& known = found->second;
   const bool is_in_sync =
       member == self_ ? own_state() == service::SyncState::in_sync : known.in_sync.holds();
-  return {is_in_sync, known.has_stopped, known.outside_address, known.rack, known.reached_at};
+  return {is_in_sync, known.has_stopped, known.outside_address,
+          known.rack, known.reached_at,  is_in_sync && takes_consumers(member)};
 }
 
 }  // namespace bellwether::node

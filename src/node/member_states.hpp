@@ -12,6 +12,7 @@
 
 #include "node/links/in_sync.hpp"
 #include "node/links/own_sync.hpp"
+#include "node/links/uplink_facts.hpp"
 #include "replication/replica.hpp"
 #include "service/topic_service.hpp"
 
@@ -32,7 +33,9 @@ class MemberStates {
   void on_accept(const Accept& accept);
   void on_reached(NodeId member, const std::string& address) { members_[member].reached_at = address; }
   void on_step(const replication::Replica& replica, Time now);
+  void on_uplink(UplinkFacts facts) { uplink_ = std::move(facts); }
 
+  const UplinkFacts& uplink() const { return uplink_; }
   service::TopicService::MemberState of(NodeId member) const;
   MemberReport report_of(NodeId member) const;
   std::string release_of(NodeId member) const;
@@ -60,8 +63,11 @@ class MemberStates {
 
   void follow_majority(const replication::Replica& replica, Time now);
   void observe_others(const replication::Replica& replica, Time now);
+  bool takes_consumers(NodeId member) const;
 
   const NodeId self_;
+  NodeId leader_ = nobody;
+  UplinkFacts uplink_;
   const std::chrono::milliseconds lag_max_;
   std::map<NodeId, Member> members_;
   const std::function<bool(NodeId)> is_down_;

@@ -45,6 +45,7 @@ class MemberTopics : public service::TopicService {
            engine_.replica().level_of(member).value_or(state::logs_level) < state::logs_level;
   }
   MemberState state_of(NodeId member) const override { return members_.of(member); }
+  std::optional<Spreading> spreading() const override { return members_.uplink().spreading; }
   std::vector<NodeId> voters() const override { return engine_.replica().decided_state().members().voters(); }
   std::uint32_t default_partitions() const override { return engine_.replica().topic_defaults().partitions; }
   service::TopicUsage usage_of(const state::Topic& topic) const override;

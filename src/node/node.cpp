@@ -114,6 +114,8 @@ Node::Node(asio::io_context& io, const Options& options, storage::DataDirectory&
           own_.id, own_.outside_address, own_.rack, options.heartbeat,
           [this](NodeId peer) { return peers_.is_down(peer); },
           service::Waits::limit_for(options.session_ttl_min, options.heartbeat)),
+      uplink_(io, own_.id, engine_.replica(), peers_,
+              std::bind_front(&MemberStates::on_uplink, &member_states_), options.spread_consumers),
       service_(io, status_source(options, door), engine_, member_states_, options.keyring, events_.on_revoked,
                events_.other_limits),
       dispatcher_(io, own_, engine_, service_, inbound_, metrics, dispatcher_events()),
@@ -172,6 +174,7 @@ Engine::Events Node::engine_events() {
     if (auto* heartbeat = std::get_if<HeartbeatRequest>(&message)) {
       heartbeat->report = service_.own_report();
       setup_.add_to(heartbeat->report);
+      heartbeat->report.full_uplink_rate = member_states_.uplink().full_rate;
     }
     peers_.send(to, std::move(message));
   };
@@ -319,6 +322,9 @@ void Node::tell_metrics(metrics::Exposition& exposition) {
   exposition.gauges("bellwether_member_info", "1, with the ids of this member and of its cluster.",
                     {{{{"member", std::to_string(number(own_.id))}, {"cluster_id", own_.cluster}}, 1}});
   add_limited_clients(exposition, engine_.paced_by(), uplink_.limited_for());
+  exposition.gauge("bellwether_full_uplink_bytes_per_second",
+                   "The rate at which this node's uplink has limited its consumers within ten minutes, or 0.",
+                   static_cast<double>(member_states_.uplink().full_rate));
   service_.tell_capacity(exposition);
   add_store(exposition, replica.store(), service_.store_watches());
   add_transactions(exposition, replica.decided_state().transactions());

@@ -116,11 +116,11 @@ class Node {
   Peers peers_;
   Inbound inbound_;
   Engine engine_;
-  Uplink uplink_{io_, own_.id, engine_.replica(), peers_};
   Repairs repairs_;
   Compactor compactor_;
   CatchUp catch_up_;
   MemberStates member_states_;
+  Uplink uplink_;
   MemberService service_;
   Dispatcher dispatcher_;
   std::shared_ptr<Departure> departure_;

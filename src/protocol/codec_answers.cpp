@@ -223,6 +223,7 @@ void fields(Io& io, Is<StatusAnswer> auto& answer) {
   io.optional("warnings", answer.warnings);
   io.optional("bucket", answer.bucket);
   io.optional("logins", answer.logins);
+  io.optional("level", answer.level);
 }
 
 void fields(auto& io, Is<MembersAnswer> auto& answer) { io.field("members", answer.members); }

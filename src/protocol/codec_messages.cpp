@@ -133,6 +133,7 @@ void fields(auto& io, Is<HeartbeatRequest> auto& request) {
   io.optional("clock_ms", request.report.clock_ms);
   io.optional("secrets", request.report.secrets);
   io.optional("logins", request.report.logins);
+  io.optional("uplink", request.report.full_uplink_rate);
 }
 
 void fields(auto& io, Is<HeartbeatReply> auto& reply) {

@@ -68,6 +68,9 @@ struct MemberReport {
   std::uint64_t secrets = 0;
   // This is a checksum of the file of --logins, or 0 without one.
   std::uint64_t logins = 0;
+  // The member's uplink was recently full at this many bytes per second, or 0 if it was not. A release that omits the
+  // field serves no consumer without a rack.
+  std::optional<std::uint64_t> full_uplink_rate = {};
 };
 
 struct HeartbeatRequest {

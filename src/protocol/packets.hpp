@@ -368,6 +368,10 @@ struct StatusAnswer {
   std::optional<BucketStatus> bucket = {};
   // This is the fingerprint of the file of --logins, or empty without one.
   std::string logins = {};
+  // This is the level that the cluster has committed, or 0 from a release that does not say.
+  std::uint32_t level = 0;
+  // This list is never encoded. It replaces `refused` for clients with the permission operate (service::status_for).
+  std::vector<std::string> refused_in_detail = {};
 };
 struct MembersAnswer {
   std::vector<MemberStatus> members;

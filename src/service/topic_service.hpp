@@ -99,6 +99,15 @@ class TopicService {
     std::string rack = {};
     // This node last reached the member at this IP:PORT. It is empty unless the member has a host name.
     std::string reached_at = {};
+    // The member is near, keeps up, and has no slow uplink, so it can relieve the leader of consumers (KA20).
+    bool takes_consumers = false;
+  };
+
+  struct Spreading {
+    // The leader keeps this many partitions for each one that a follower gets.
+    double own_weight = 1;
+    // The operator has asked for it, so it does not matter how a client has connected.
+    bool is_forced = false;
   };
 
   // The caller must have validated this Kafka record batch (KA4).
@@ -134,6 +143,8 @@ class TopicService {
   virtual bool is_of_older_release(NodeId) const { return false; }
   virtual MemberState state_of(NodeId) const { return {}; }
   virtual std::vector<NodeId> voters() const { return {}; }
+  // Returns nullopt unless this node, as the leader, should send consumers to followers.
+  virtual std::optional<Spreading> spreading() const { return std::nullopt; }
   // Returns false if a member may run a release without topic configs.
   virtual bool can_store_configs() const = 0;
   // Returns the time that an entry of this member would get, which one wrong clock does not change (RT22).

@@ -9,6 +9,8 @@
 #include <cstddef>
 #include <limits>
 
+#include "transport/network.hpp"
+
 namespace bellwether::transport {
 namespace {
 
@@ -35,7 +37,8 @@ struct LongTcpInfo {
   std::uint64_t bytes_acked;
   std::array<std::byte, 16> before_notsent_bytes;
   std::uint32_t notsent_bytes;
-  std::array<std::byte, 28> before_rwnd_limited;
+  std::uint32_t min_rtt;
+  std::array<std::byte, 24> before_rwnd_limited;
   std::uint64_t rwnd_limited;
 };
 static_assert(offsetof(LongTcpInfo, unacked) == offsetof(tcp_info, tcpi_unacked) &&
@@ -83,7 +86,14 @@ SendState send_state(asio::ip::tcp::socket& socket) {
   if (::getsockopt(socket.native_handle(), IPPROTO_TCP, TCP_INFO, &info, &size) != 0) return {};
   return {.acknowledged_bytes = info.bytes_acked,
           .has_backlog = info.unacked > 0 && info.notsent_bytes > 0,
-          .waited_for_receiver = std::chrono::microseconds(info.rwnd_limited)};
+          .waited_for_receiver = std::chrono::microseconds(info.rwnd_limited),
+          .least_round_trip = std::chrono::microseconds(info.min_rtt)};
+}
+
+bool is_local(const asio::ip::tcp::socket& socket) {
+  std::error_code unknown;
+  const asio::ip::address remote = socket.remote_endpoint(unknown).address();
+  return plain(remote).is_loopback() || remote == socket.local_endpoint(unknown).address();
 }
 
 // A value with all bits set means no limit.

@@ -33,9 +33,14 @@ struct SendState {
   bool has_backlog = false;
   // The socket has waited so long in all for a receiver that did not read.
   std::chrono::microseconds waited_for_receiver{0};
+  // This is the shortest round trip of the last minutes.
+  std::chrono::microseconds least_round_trip = std::chrono::microseconds::max();
 };
 // Returns the default values if the socket is closed.
 SendState send_state(asio::ip::tcp::socket& socket);
+
+// Returns true if the other end is on this machine, as the end of a tunnel is.
+bool is_local(const asio::ip::tcp::socket& socket);
 
 // The kernel applies the limit also to what the socket has already buffered. nullopt lifts it.
 void limit_send_rate(asio::ip::tcp::socket& socket, std::optional<std::uint64_t> bytes_per_second);

@@ -8,6 +8,7 @@ import tempfile
 from collections.abc import Iterator, Sequence
 
 from harness import processes
+from harness.network import Host
 from harness.waiting import DEADLINE_S, until
 from small_kafka import METADATA, Connection
 
@@ -47,9 +48,11 @@ def class_path(artifacts: Sequence[str] = BROKER) -> str:
 
 
 @contextlib.contextmanager
-def brokers(count: int, jvm: Sequence[str], more: Sequence[str] = ()) -> Iterator[dict[int, "subprocess.Popen[bytes]"]]:
+def brokers(count: int, jvm: Sequence[str], more: Sequence[str] = (),
+            hosts: Sequence[Host] = ()) -> Iterator[dict[int, "subprocess.Popen[bytes]"]]:
     """Runs an empty cluster, and yields its processes by their ports, in the order of their ids from 1."""
-    controllers = [f"127.0.0.1:{processes.free_port()}" for _ in range(count)]
+    ips = [host.ip for host in hosts] or ["127.0.0.1"] * count
+    controllers = [f"{ip}:{processes.free_port()}" for ip in ips]
     voters = ",".join(f"{number}@{address}" for number, address in enumerate(controllers, 1))
     started = {}
     with tempfile.TemporaryDirectory(prefix="bellwether-kafka-") as folder, contextlib.ExitStack() as running:
@@ -61,8 +64,8 @@ def brokers(count: int, jvm: Sequence[str], more: Sequence[str] = ()) -> Iterato
                 node.id={number}
                 controller.quorum.voters={voters}
                 controller.listener.names=CONTROLLER
-                listeners=PLAINTEXT://127.0.0.1:{port},CONTROLLER://{controller}
-                advertised.listeners=PLAINTEXT://127.0.0.1:{port}
+                listeners=PLAINTEXT://{ips[number - 1]}:{port},CONTROLLER://{controller}
+                advertised.listeners=PLAINTEXT://{ips[number - 1]}:{port}
                 log.dirs={folder}/{number}
                 default.replication.factor={count}
                 offsets.topic.replication.factor={count}
@@ -71,16 +74,17 @@ def brokers(count: int, jvm: Sequence[str], more: Sequence[str] = ()) -> Iterato
                 """ + "\n".join(more))
             subprocess.run([*JAVA, "-cp", class_path(), "kafka.tools.StorageTool", "format", "--config", settings,
                             "--cluster-id", "MkU3OEVBNTcwNTJENDM2Qg"], stdout=subprocess.DEVNULL, check=True)
+            entrance = hosts[number - 1].entrance if hosts else []
             with open(log, "ab") as output:
-                started[port] = processes.start([*jvm, "-cp", class_path(), "kafka.Kafka", settings],
+                started[port] = processes.start([*entrance, *jvm, "-cp", class_path(), "kafka.Kafka", settings],
                                                 stdout=output, stderr=output)
             running.callback(processes.kill, started[port])
 
-        def serves(port: int) -> bool:
+        def serves(port: int, ip: str) -> bool:
             assert started[port].poll() is None, log.read_text()
-            with Connection(port) as kafka:
+            with Connection(port, host=ip) as kafka:
                 return len(kafka.ask(METADATA, 1)["brokers"]) == count
-        until(lambda: all(map(serves, started)), "Kafka serves", 3 * DEADLINE_S)
+        until(lambda: all(map(serves, started, ips)), "Kafka serves", 3 * DEADLINE_S)
         yield started
 
 

@@ -2,7 +2,7 @@
 
 A group of forwarders and a group of copiers (client_drivers.py) read the same orders. The clients have their default
 settings, but for those that choose a feature. All day long they log in with JWTs that expire within seconds.
-BELLWETHER_SEED chooses the order of the restarts."""
+BELLWETHER_SEED chooses the order of the restarts. With BELLWETHER_SPREAD=always, consumers read at followers, too."""
 import collections
 import contextlib
 import http.client
@@ -52,7 +52,7 @@ class WorkingDay(BackupTest):
         proxies = [self.enterContext(LossyProxy(self.to_lose, self.logins, tls if self.logs_in else None))
                    for _ in range(3)]
         # The test's own requests come without TLS.
-        self.cluster.flags = ["--allow-open"]
+        self.cluster.flags = ["--allow-open", "--spread-consumers", os.environ.get("BELLWETHER_SPREAD", "auto")]
         # A Java producer would create a deleted topic again if it has sent offsets for it.
         for proxy in proxies:
             proxy.node_port = self.cluster.add_node("--quiet", "--no-new-topics", "--consumer-session-timeout", "5m",

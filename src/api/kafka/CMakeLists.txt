@@ -1,6 +1,6 @@
 bellwether_layer(kafka
   SOURCES
-    api_table.cpp cluster_view.cpp error_codes.cpp frames.cpp metadata.cpp produce.cpp refused_batches.cpp request_context.cpp
+    api_table.cpp client_software.cpp cluster_view.cpp error_codes.cpp frames.cpp metadata.cpp produce.cpp refused_batches.cpp request_context.cpp
     sasl.cpp sasl_mechanisms.cpp server.cpp session.cpp transaction_apis.cpp wire.cpp
     admin/admin_cluster.cpp admin/admin_configs.cpp admin/admin_quorum.cpp admin/admin_reassignments.cpp admin/admin_runner.cpp admin/admin_topics.cpp
     admin/admin_transactions.cpp admin/config_entries.cpp

@@ -10,14 +10,11 @@ namespace {
 
 struct ApiVersionsRequest {
   std::string_view client_software_name;
+  std::string_view client_software_version;
 
-  // Confluent's bindings replace the library's name with their own.
-  bool is_from_librdkafka() const {
-    return client_software_name.ends_with("rdkafka") || client_software_name.starts_with("confluent-kafka");
-  }
   void fields(Wire& io) {
     if (io.from(3)) io.field(client_software_name);
-    if (io.from(3)) io.constant(std::string_view());  // client_software_version
+    if (io.from(3)) io.field(client_software_version);
   }
 };
 
@@ -83,7 +80,8 @@ void add_api_versions(ApiTable& apis) {
                            .flexible_from = 3,
                            .allows_unauthenticated = true};
   apis.add<ApiVersionsRequest>(api, [&apis](const ContextPtr& context, ApiVersionsRequest request) {
-    context->client().is_librdkafka = request.is_from_librdkafka();
+    context->client().software =
+        ClientSoftware::named(request.client_software_name, request.client_software_version);
     ApiVersionsResponse response;
     for (const auto& [api_key, entry] : apis.all()) response.api_keys.push_back({entry.api});
     if (context->version().number <= api.max_version)

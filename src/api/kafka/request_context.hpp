@@ -16,6 +16,7 @@
 #include <utility>
 
 #include "access/missing_credential.hpp"
+#include "api/kafka/client_software.hpp"
 #include "api/kafka/connection_note.hpp"
 #include "api/kafka/refused_batches.hpp"
 #include "api/kafka/wire.hpp"
@@ -43,8 +44,9 @@ struct Client {
   bool is_inside = false;
   // The client has received Metadata on this connection, so it knows other brokers to turn to.
   bool knows_brokers = false;
-  // The client has named itself so in ApiVersions.
-  bool is_librdkafka = false;
+  // The client is on this machine, or comes through a tunnel that ends here.
+  bool is_local = false;
+  ClientSoftware software;
   transport::Standing standing;
   // Null allows everything, so requests that need authentication are refused until `standing` is known.
   service::GrantPtr grant;

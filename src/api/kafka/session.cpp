@@ -47,6 +47,7 @@ std::shared_ptr<Client> client_at(transport::Stream& stream, transport::Standing
   std::error_code unknown;
   const auto address = transport::plain(stream.socket().remote_endpoint(unknown).address());
   client->host = address.to_string();
+  client->is_local = transport::is_local(stream.socket());
   client->is_inside = std::ranges::any_of(
       shared.inside, [&](const transport::Network& network) { return network.has(address); });
   if (standing.grant) client->grant = std::make_shared<const access::Grant>(*standing.grant);
@@ -175,7 +176,7 @@ void Session::on_leading(std::int32_t epoch) {
 }
 
 bool Session::is_silent_librdkafka() const {
-  return client_->is_librdkafka && !is_past_handshake_ &&
+  return client_->software.is_librdkafka && !is_past_handshake_ &&
          Clock::now() - last_input_ > std::chrono::seconds(1);
 }
 
@@ -468,6 +469,11 @@ void Session::update_note() {
 void Session::complete(const RequestContext& context, Chunks frame, Code outcome) {
   if (!is_open_) return;
   shared_->service.on_kafka_call(context.name(), name_of(outcome));
+  // Most responses have no room for a reason.
+  if (client_->grant && name_of(outcome).ends_with("_AUTHORIZATION_FAILED"))
+    warn({}, "gets " + std::string(name_of(outcome)) + " for " + std::string(context.name()) +
+                 ": the token of " + client_->grant->name() + " allows only \"" +
+                 client_->grant->rights().substr(0, access::grant_bytes_max) + '"');
   in_flight_bytes_ -= context.request_bytes() + request_overhead_bytes;
   reset_at_close(false);
   update_note();

@@ -1,5 +1,7 @@
 #include "node/links/uplink.hpp"
 
+#include <algorithm>
+#include <map>
 #include <utility>
 
 #include "transport/address.hpp"
@@ -13,6 +15,12 @@ constexpr std::uint64_t quiet_client_rate = UplinkShare::client_rate_min / 2;
 constexpr std::chrono::seconds quiet_client_after{2};
 // The limit is lifted for a moment whenever the uplink is measured anew, which should not end the report.
 constexpr std::chrono::seconds limit_reported_for{2};
+// The zones of one region are nearer than this.
+constexpr std::chrono::milliseconds near_round_trip_max{5};
+// Heartbeats are timed in whole milliseconds, so a smaller delay shows no queue.
+constexpr std::chrono::milliseconds queue_delay_min{2};
+// A member whose heartbeats take this much longer than another one's has a problem of its own.
+constexpr std::chrono::milliseconds own_delay_max{20};
 
 std::string link_address(const asio::ip::tcp::socket& socket) {
   std::error_code ignored;
@@ -22,17 +30,22 @@ std::string link_address(const asio::ip::tcp::socket& socket) {
 
 }  // namespace
 
-Uplink::Uplink(asio::io_context& io, NodeId self, const replication::Replica& replica, const Peers& peers)
+Uplink::Uplink(asio::io_context& io, NodeId self, const replication::Replica& replica, const Peers& peers,
+               std::function<void(UplinkFacts)> on_facts, std::string spread_consumers)
     : self_(self),
       replica_(replica),
       peers_(peers),
+      on_facts_(std::move(on_facts)),
+      spread_consumers_(std::move(spread_consumers)),
       senders_(asio::use_service<transport::BulkSenders>(static_cast<asio::execution_context&>(io))),
       ticker_(io, uplink_looks_every, [this] { look(); }) {}
 
 void Uplink::look() {
   const Time now = Time::clock::now();
   std::erase_if(watched_, [](const Watched& watched) { return watched.sender.expired(); });
-  share_.observe(measure(now), now);
+  UplinkLoad::Sample load;
+  share_.observe(measure(now, load), now);
+  judge_load(load, now);
   if (share_.limit()) limited_at_ = now;
   if (now >= limited_at_ + limit_reported_for) {
     limited_for_ = nobody;
@@ -50,16 +63,20 @@ void Uplink::look() {
   }
 }
 
-UplinkShare::Sample Uplink::measure(Time now) {
+UplinkShare::Sample Uplink::measure(Time now, UplinkLoad::Sample& load) {
   const std::chrono::duration<double> elapsed = now - std::exchange(looked_at_, now);
   UplinkShare::Sample sample;
   std::set<std::string> waiting_links;
+  std::set<asio::ip::address> waiting_hosts;
   for (Watched& watched : watched_) {
     const auto sender = watched.sender.lock();
     const transport::SendState state = transport::send_state(*sender->socket);
     const transport::SendState before = std::exchange(watched.state, state);
-    const bool is_waiting = before.has_backlog && state.has_backlog &&
-                            state.waited_for_receiver - before.waited_for_receiver < elapsed / 2;
+    // The kernel forgets the shortest round trip after minutes of a full queue.
+    watched.state.least_round_trip = std::min(state.least_round_trip, before.least_round_trip);
+    const bool waits_now =
+        state.has_backlog && state.waited_for_receiver - before.waited_for_receiver < elapsed / 2;
+    const bool is_waiting = before.has_backlog && waits_now;
     if (sender->is_member_link && is_waiting) waiting_links.insert(link_address(*sender->socket));
     // A socket whose other end is gone or does not read gets nothing acknowledged, and needs no share.
     if (state.acknowledged_bytes <= before.acknowledged_bytes) continue;
@@ -71,11 +88,55 @@ UplinkShare::Sample Uplink::measure(Time now) {
       sample.client_rates.push_back(rate);
       if (is_waiting) sample.waiting_clients_rate += rate;
       if (state.has_backlog || rate >= quiet_client_rate) watched.busy_at = now;
+      if (watched.is_local) continue;
+      load.clients_rate += rate;
+      if (waits_now) waiting_hosts.insert(watched.host);
     }
   }
+  load.members_rate = sample.members_rate;
+  load.waiting_hosts = waiting_hosts.size();
   awaited_ = waiting_links.empty() ? nobody : awaited_voter(waiting_links);
   sample.is_member_waiting = awaited_ != nobody;
   return sample;
+}
+
+std::chrono::microseconds Uplink::distance_of(NodeId member) const {
+  auto least = std::chrono::microseconds::max();
+  for (const Watched& watched : watched_) {
+    const auto sender = watched.sender.lock();
+    if (sender->is_member_link && link_address(*sender->socket) == peers_.reached_at(member))
+      least = std::min(least, watched.state.least_round_trip);
+  }
+  return least;
+}
+
+void Uplink::judge_load(UplinkLoad::Sample load, Time now) {
+  const bool is_forced = spread_consumers_ == "always";
+  std::map<NodeId, std::chrono::milliseconds> round_trips;
+  auto quickest = std::chrono::milliseconds::max();
+  for (const NodeId voter : replica_.tail_state().members().voters()) {
+    const auto round_trip = replica_.peer(voter).round_trip;
+    if (voter != self_ && round_trip)
+      quickest = std::min(quickest, round_trips.emplace(voter, *round_trip).first->second);
+  }
+  const auto is_delayed = [this](const auto& to) {
+    return std::chrono::microseconds(to.second - queue_delay_min) / 2 >= distance_of(to.first);
+  };
+  // The queue is empty while clients are limited, but only for that reason.
+  load.are_members_delayed = (load.waiting_hosts > 0 || load_.full_rate() > 0) && !round_trips.empty() &&
+                             (share_.limit() || std::ranges::all_of(round_trips, is_delayed));
+  load_.observe(load, now);
+  UplinkFacts facts;
+  facts.full_rate = load_.full_rate();
+  if (replica_.leader() == self_ && (is_forced || (spread_consumers_ == "auto" && load_.own_weight()))) {
+    facts.spreading = {load_.own_weight().value_or(1), is_forced};
+    for (const auto& [voter, round_trip] : round_trips) {
+      if (distance_of(voter) <= near_round_trip_max && round_trip - quickest <= own_delay_max &&
+          !replica_.backlog_of(voter).is_behind && replica_.recent_failures_of(voter) < 2)
+        facts.healthy.insert(voter);
+    }
+  }
+  on_facts_(std::move(facts));
 }
 
 // Returns a voter whose link holds up the commits or the election, or `nobody`. If a majority is served without a wait,
@@ -101,7 +162,11 @@ void Uplink::watch_newly_listed(Time now) {
     const auto sender = listed.lock();
     if (!sender) continue;
     sender->is_listed = sender->is_member_link || watched_.size() < transport::BulkSenders::clients_max;
-    if (sender->is_listed) watched_.push_back({sender, transport::send_state(*sender->socket), now});
+    if (!sender->is_listed) continue;
+    std::error_code unknown;
+    watched_.push_back({sender, transport::send_state(*sender->socket), now,
+                        sender->socket->remote_endpoint(unknown).address(),
+                        transport::is_local(*sender->socket)});
   }
 }
 

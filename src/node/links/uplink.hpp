@@ -1,9 +1,11 @@
 // node/links/uplink.hpp: measures what this node's sockets send, and limits those of clients as UplinkShare decides.
 // The kernel does the pacing, so the rule holds for every protocol, and no response waits in the node for it.
+// It also reports when the uplink is full, so that consumers can move to followers.
 // Threads: the I/O thread.
 #pragma once
 
 #include <asio/io_context.hpp>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <set>
@@ -11,6 +13,8 @@
 #include <vector>
 
 #include "node/links/peers.hpp"
+#include "node/links/uplink_facts.hpp"
+#include "node/links/uplink_load.hpp"
 #include "node/links/uplink_share.hpp"
 #include "node/report/ticker.hpp"
 #include "replication/replica.hpp"
@@ -21,7 +25,9 @@ namespace bellwether::node {
 
 class Uplink {
  public:
-  Uplink(asio::io_context& io, NodeId self, const replication::Replica& replica, const Peers& peers);
+  // `spread_consumers` is the value of that flag.
+  Uplink(asio::io_context& io, NodeId self, const replication::Replica& replica, const Peers& peers,
+         std::function<void(UplinkFacts)> on_facts, std::string spread_consumers);
 
   // Returns the member for whose link clients have been limited recently, or `nobody`.
   NodeId limited_for() const { return limited_for_; }
@@ -33,17 +39,24 @@ class Uplink {
     transport::SendState state;
     // The socket last sent much, or had a backlog, at this time.
     Time busy_at;
+    asio::ip::address host;
+    bool is_local = false;
     std::optional<std::uint64_t> limit = {};
   };
 
   void look();
-  UplinkShare::Sample measure(Time now);
+  UplinkShare::Sample measure(Time now, UplinkLoad::Sample& load);
+  void judge_load(UplinkLoad::Sample load, Time now);
+  std::chrono::microseconds distance_of(NodeId member) const;
   void watch_newly_listed(Time now);
   NodeId awaited_voter(const std::set<std::string>& waiting_links) const;
 
   const NodeId self_;
   const replication::Replica& replica_;
   const Peers& peers_;
+  const std::function<void(UplinkFacts)> on_facts_;
+  const std::string spread_consumers_;
+  UplinkLoad load_;
   NodeId awaited_ = nobody;
   NodeId limited_for_ = nobody;
   Time limited_at_;

@@ -16,6 +16,7 @@
 #include "settings/credentials.hpp"
 #include "settings/plain_text.hpp"
 #include "settings/readers.hpp"
+#include "state/tables.hpp"
 #include "storage/log_store.hpp"
 
 namespace bellwether::node {
@@ -298,6 +299,13 @@ void define_membership(std::vector<settings::Flag>& flags, Raw& raw) {
        .value = "SECONDS",
        .help = "as leader, remove a member that has been unreachable for this long (default: never)",
        .reader = settings::into_duration(raw.evict_after, seconds(1), seconds(0), days(365))});
+  flags.push_back(
+      {.names = "--spread-consumers",
+       .value = "WHEN",
+       .usual = "auto",
+       .help =
+           "as leader, send Kafka consumers to followers: auto (while the uplink is full), always or never",
+       .reader = settings::into_choice(raw.options.spread_consumers, {"auto", "always", "never"})});
   flags.push_back({.names = "--no-pacing",
                    .help = "as leader, do not slow producers down for a voter that falls behind",
                    .reader = settings::into_switch(raw.options.no_pacing)});
@@ -378,7 +386,7 @@ std::vector<settings::HelpSection> help_sections() {
       {"Topics and retention",
        {"--retain-bytes", "--retain-age", "--replay-bytes", "--default-partitions", "--default-retention",
         "--default-retention-bytes", "--no-new-topics", "--rebalance-delay", "--consumer-session-timeout",
-        "--syslog-topic"}},
+        "--spread-consumers", "--syslog-topic"}},
       {"Continuous backup",
        {"--bucket", "--bucket-key", "--bucket-credentials", "--bucket-profile", "--bucket-region",
         "--bucket-history", "--bucket-verify-bytes"}},
@@ -403,7 +411,8 @@ settings::Command define(Raw& raw) {
           "come from the file, and BELLWETHER_DEV is ignored at a node that has data or a cluster.\n\n"
           "  bellwether-node --makeMasterOnError                               first node, port 8001\n"
           "  bellwether-node --myport 8002 --clusterip 127.0.0.1:8001          join through any live member",
-      .version = std::string("bellwether-node ") + version_with_commit(),
+      .version = std::string("bellwether-node ") + version_with_commit() + " (level " +
+                 std::to_string(state::newest_level) + ")",
       .config_flag = "--config",
       .sections = help_sections()};
   define_joining(node.flags, raw);

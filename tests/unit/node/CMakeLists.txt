@@ -6,7 +6,8 @@ bellwether_test(node_test
     report/topic_metrics_test.cpp report/step_meter_test.cpp report/story_test.cpp
     report/commit_stall_test.cpp report/disk_outlook_test.cpp report/one_way_links_test.cpp report/slow_syncs_test.cpp
     links/address_book_test.cpp links/hello_check_test.cpp links/id_conflict_test.cpp links/member_names_test.cpp
-    links/in_sync_test.cpp links/own_sync_test.cpp links/remembered_addresses_test.cpp links/uplink_share_test.cpp
+    links/in_sync_test.cpp links/own_sync_test.cpp links/remembered_addresses_test.cpp
+    links/uplink_load_test.cpp links/uplink_share_test.cpp
     engine/durable_signal_test.cpp engine/engine_test.cpp engine/entry_attacher_test.cpp engine/entry_cache_test.cpp
     engine/pace_test.cpp engine/repairs_test.cpp engine/requests_test.cpp engine/small_writes_test.cpp
     engine/append_queue_test.cpp engine/leader_spans_test.cpp engine/state_attacher_test.cpp

@@ -66,6 +66,7 @@ std::uint64_t lag_after(const service::ReadResult& read) {
 struct AllFetches {
   std::shared_ptr<DelayedFetches> delayed;
   PlainBatches plain_batches;
+  PartitionDealer dealer;
   transport::Semaphore session_memory{limits::fetch_cache_bytes_max};
   transport::Semaphore quiet_memory{limits::fetch_cache_bytes_max};
   transport::Semaphore reads_ahead{limits::reads_ahead_max};
@@ -83,6 +84,7 @@ class Fetch final : public DelayedFetch, public std::enable_shared_from_this<Fet
     if (error != Code::none) return context_->respond(FetchResponse{error});
     terms_.partition_count =
         request_.continues_session() ? consumer_.session.partition_count() : request_.partition_count();
+    describe_client();
     // The Java consumer closes its session by an empty request, and waits for the response.
     is_due_ = terms_.partition_count == 0;
     context_->on_interrupt(waker());
@@ -101,6 +103,17 @@ class Fetch final : public DelayedFetch, public std::enable_shared_from_this<Fet
   bool has_leader_changed() const override { return topics_.leadership().leader != leader_; }
 
  private:
+  void describe_client() {
+    constexpr std::int16_t first_version_with_redirects = 11;
+    if (context_->version().number < first_version_with_redirects) return;
+    if (!request_.topics.empty() && !request_.topics.front().partitions.empty())
+      consumer_.leader_epoch = request_.topics.front().partitions.front().current_leader_epoch;
+    const Client& client = context_->client();
+    terms_.client = {request_.rack_id, client.software, consumer_.leader_epoch, client.is_local,
+                     client.is_inside};
+    consumer_.redirects.on_request(terms_.started_at);
+  }
+
   std::function<void()> waker() {
     return [weak = weak_from_this()] {
       if (const auto self = weak.lock()) self->wake();
@@ -301,7 +314,7 @@ class Fetch final : public DelayedFetch, public std::enable_shared_from_this<Fet
       if (read.partitions[at].error == service::ReadError::unreadable)
         partition.error_code = version.number >= 6 ? Code::kafka_storage_error : Code::not_leader_or_follower;
     }
-    for (const PartitionId id : plan_.redirected) consumer_.redirects.on_redirected(id);
+    for (const PartitionId id : plan_.redirected) consumer_.redirects.on_redirected(id, terms_.started_at);
     FetchFairness& fairness = consumer_.fairness;
     fairness.on_response(plan_.partitions, read);
     const bool lacked_memory =
@@ -336,7 +349,7 @@ class Fetch final : public DelayedFetch, public std::enable_shared_from_this<Fet
   Consumer& consumer_ = *context_->client().consumer;
   const NodeId leader_ = topics_.leadership().leader;
   const StepName step_ = StepName::current();
-  FetchTerms terms_{context_->grant(), all_.quiet_memory, context_->version().number >= 13};
+  FetchTerms terms_{context_->grant(), all_.quiet_memory, all_.dealer, context_->version().number >= 13};
   FetchPlan plan_;
   std::size_t counted_bytes_ = 0;
   bool is_due_ = false;

@@ -27,13 +27,15 @@ struct FetchPartition {
   std::int64_t high_watermark = -1;
   std::int64_t last_stable_offset = -1;
   std::int32_t preferred_read_replica = -1;
+  // This field belongs to the request, and fills a gap in the struct here.
+  std::int32_t current_leader_epoch = -1;
   Chunks records = {};
 
   // librdkafka lists all its partitions in each request, so the calls of Wire are worth inlining here.
   [[gnu::flatten]] void fields(Wire& io) {
     io.field(partition_index);
     if (io.reads()) {
-      if (io.from(9)) io.constant(std::int32_t{0});  // current_leader_epoch
+      if (io.from(9)) io.field(current_leader_epoch);
       io.field(fetch_offset);
       if (io.from(12)) io.constant(std::int32_t{0});  // last_fetched_epoch
       if (io.from(5)) io.constant(std::int64_t{0});   // log_start_offset

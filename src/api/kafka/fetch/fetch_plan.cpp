@@ -1,6 +1,7 @@
 #include "api/kafka/fetch/fetch_plan.hpp"
 
 #include "api/kafka/cluster_view.hpp"
+#include "protocol/topic_configs.hpp"
 
 namespace bellwether::kafka {
 namespace {
@@ -26,6 +27,7 @@ class FetchPlanner {
         terms_.is_by_id ? find_topic(topics_.logs(), topic.topic_id) : topics_.logs().find(topic.topic);
     const Code topic_error = validate_topic(stored, topic);
     is_listed_.assign(stored == nullptr ? 0 : stored->partitions.size(), false);
+    followers_ = followers_for(stored);
     for (FetchPartition& partition : topic.partitions) {
       partition.preferred_read_replica = no_broker;
       partition.is_quiet = false;
@@ -38,6 +40,20 @@ class FetchPlanner {
     }
   }
 
+  // Metadata lists only as many replicas as the topic was created with (Replicas::with_factor).
+  std::span<const NodeId> followers_for(const state::Topic* topic) const {
+    const std::span<const NodeId> all = replicas_.followers;
+    if (all.empty() || topic == nullptr || !terms_.client.software.needs_listed_replica) return all;
+    const std::size_t factor = policy_of(topic->configs).replication_factor;
+    return factor == 0 ? all : all.first(std::min(all.size(), factor - 1));
+  }
+
+  bool moves(PartitionId id) {
+    if (followers_.empty()) return false;
+    const double all = replicas_.own_weight + static_cast<double>(followers_.size());
+    return known_.redirects.moves(id, replicas_.own_weight / all, terms_.dealer);
+  }
+
   // A change of a quiet partition is noticed a moment later, so a request that never waits looks at all of them.
   bool skips_quiet() const {
     return terms_.partition_count > 2 * QuietPartitions::block_partitions && request_.max_wait_ms > 0 &&
@@ -48,7 +64,8 @@ class FetchPlanner {
   std::vector<FetchTopic> active_topics(const std::optional<std::vector<PartitionId>>& changed) {
     FetchSession& session = known_.session;
     const bool serves =
-        role_ == FetchRole::follower || (role_ == FetchRole::leader && preferred_follower_ == nobody);
+        role_ == FetchRole::follower ||
+        (role_ == FetchRole::leader && (!replicas_.is_by_rack || replicas_.followers.empty()));
     const bool has_same_grant = std::exchange(known_.checked_grant, terms_.grant) == terms_.grant;
     if (!changed || !serves || !has_same_grant || !skips_quiet()) {
       session.activate_all();
@@ -87,7 +104,7 @@ class FetchPlanner {
     if (role_ == FetchRole::other_follower) return redirect(partition, topics_.leadership().leader);
     const auto id = find_partition(topic, partition.partition_index);
     if (!id) return Code::unknown_topic_or_partition;
-    const bool redirects = preferred_follower_ != nobody && !known_.redirects.was_redirected(*id);
+    const bool redirects = replicas_.is_by_rack && moves(*id);
     partition.is_quiet = !redirects && skips_quiet() && known_.quiet.fill(*id, partition);
     return partition.is_quiet ? Code::none : look_up(*id, partition, redirects);
   }
@@ -102,9 +119,9 @@ class FetchPlanner {
       const bool asks_leader = role_ == FetchRole::follower && terms_.confirmation == Confirmation::confirmed;
       return asks_leader ? redirect(partition, topics_.leadership().leader) : Code::offset_out_of_range;
     }
-    if (redirects) {
+    if (redirects || (!replicas_.is_by_rack && offset < bounds->end_offset && moves(id))) {
       plan_.redirected.push_back(id);
-      return redirect(partition, preferred_follower_);
+      return redirect(partition, terms_.dealer.next_of(followers_));
     }
     partition.is_quiet = skips_quiet() && std::cmp_equal(partition.fetch_offset, bounds->end_offset) &&
                          bounds->last_stable_offset() == bounds->end_offset &&
@@ -134,10 +151,11 @@ class FetchPlanner {
   KnownPartitions& known_;
   const service::TopicService& topics_;
   const FetchRole role_ =
-      terms_.confirmation == Confirmation::failed ? FetchRole::none : role_for(request_.rack_id, topics_);
-  const NodeId preferred_follower_ =
-      role_ == FetchRole::leader ? known_.redirects.choose(request_.rack_id, topics_, terms_.started_at)
-                                 : nobody;
+      terms_.confirmation == Confirmation::failed ? FetchRole::none : role_for(terms_.client, topics_);
+  const ReadReplicas replicas_ =
+      role_ == FetchRole::leader ? replicas_for(terms_.client, topics_) : ReadReplicas();
+  // The current topic's partitions can move to these followers.
+  std::span<const NodeId> followers_;
   // These partitions of the current topic are in the plan. The request has each topic only once.
   std::vector<bool> is_listed_;
   FetchPlan plan_;

@@ -6,7 +6,6 @@
 #include "api/kafka/fetch/fetch_replicas.hpp"
 #include "api/kafka/fetch/fetch_session.hpp"
 #include "api/kafka/fetch/quiet_partitions.hpp"
-#include "base/random_name.hpp"
 
 namespace bellwether::kafka {
 
@@ -16,7 +15,9 @@ struct KnownPartitions {
   QuietPartitions quiet;
   // The permissions for the session's partitions were last checked against this grant.
   service::GrantPtr checked_grant;
-  FetchRedirects redirects{random_number()};
+  FetchRedirects redirects;
+  // A request of a session lists only the partitions that have changed, so it may name no epoch.
+  std::int32_t leader_epoch = -1;
 };
 
 enum class Confirmation { none, confirmed, failed };
@@ -25,7 +26,9 @@ enum class Confirmation { none, confirmed, failed };
 struct FetchTerms {
   const service::GrantPtr& grant;
   transport::Semaphore& quiet_memory;
+  PartitionDealer& dealer;
   bool is_by_id = false;
+  FetchingClient client = {};
   std::chrono::steady_clock::time_point started_at = std::chrono::steady_clock::now();
   // This includes the quiet partitions that a session leaves out of the request.
   std::size_t partition_count = 0;

@@ -3,7 +3,6 @@
 
 #include "api/kafka/fetch/fetch_pacing.hpp"
 #include "api/kafka/fetch/fetch_reads.hpp"
-#include "api/kafka/fetch/fetch_replicas.hpp"
 #include "api/kafka/fetch/fetch_session.hpp"
 #include "api/kafka/fetch/quiet_partitions.hpp"
 #include "fixture.hpp"
@@ -14,13 +13,10 @@ namespace {
 using namespace std::chrono_literals;
 
 struct Topics : FakeLogs {
-  MemberState state_of(NodeId) const override { return {.is_in_sync = is_in_sync, .rack = "a"}; }
-  std::vector<NodeId> voters() const override { return {NodeId{1}, NodeId{2}, NodeId{3}}; }
   Subscription wait(const std::vector<service::ReadPosition>&, std::function<void()> woken) override {
     waiting.push_back(std::move(woken));
     return nullptr;
   }
-  bool is_in_sync = true;
 };
 
 class KafkaFetchState : public testing::Test {
@@ -146,29 +142,6 @@ TEST_F(KafkaFetchState, WhatWasReadAheadIsReleasedIfNobodyComesForIt) {
   io_.run();
   EXPECT_TRUE(memory_.try_acquire(1));
   EXPECT_FALSE(ahead_.take(guess_));
-}
-
-TEST_F(KafkaFetchState, ConsumersAreSpreadOverTheNodesOfTheirRackThatAreInSync) {
-  EXPECT_EQ(FetchRedirects(0).choose("a", topics_, now_), nobody);
-  EXPECT_EQ(FetchRedirects(1).choose("a", topics_, now_), NodeId{2});
-  EXPECT_EQ(FetchRedirects(2).choose("a", topics_, now_), NodeId{3});
-  topics_.is_in_sync = false;
-  EXPECT_EQ(FetchRedirects(1).choose("a", topics_, now_), nobody);
-  topics_.leader = NodeId{2};
-  EXPECT_EQ(role_for("a", topics_), FetchRole::other_follower);
-  topics_.leader = nobody;
-  EXPECT_EQ(role_for("a", topics_), FetchRole::none);
-}
-
-TEST_F(KafkaFetchState, APartitionIsRedirectedOnceAMinute) {
-  FetchRedirects redirects(1);
-  redirects.choose("a", topics_, now_);
-  redirects.on_redirected(PartitionId{4});
-  redirects.choose("a", topics_, now_ + 59s);
-  EXPECT_TRUE(redirects.was_redirected(PartitionId{4}));
-  EXPECT_FALSE(redirects.was_redirected(PartitionId{5}));
-  redirects.choose("a", topics_, now_ + 60s);
-  EXPECT_FALSE(redirects.was_redirected(PartitionId{4}));
 }
 
 TEST(KafkaFetchPacing, LimitsAConsumerThatGainsAndMoreSoBesideProducers) {
