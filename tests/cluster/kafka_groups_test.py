@@ -16,7 +16,7 @@ from kafka_programs import Program, has_module, make_log, wait_until_shared
 from small_kafka import Connection
 from small_kafka_admin import logged_in
 from small_kafka_groups import (DELETE_GROUPS, DESCRIBE_GROUPS, FIND_COORDINATOR, JOIN_GROUP, LIST_GROUPS,
-                                OFFSET_DELETE, OFFSET_FETCH, Member, codes_in, commit, places, subscription)
+                                OFFSET_DELETE, OFFSET_FETCH, Consumer, Member, codes_in, commit, places, subscription)
 
 NO_LOG, TEXT_TOO_LARGE, NOT_COORDINATOR, ILLEGAL_GENERATION, INVALID_GROUP, UNKNOWN_MEMBER = 3, 12, 16, 22, 24, 25
 INVALID_TIMEOUT, REBALANCING, NON_EMPTY, NO_GROUP, SUBSCRIBED = 26, 27, 68, 69, 86
@@ -222,7 +222,18 @@ class GroupsAtClosedNode(ClusterTest):
             self.assertEqual(0, commit(one, group, "orders", 2))
         self.assertEqual({("orders", 0): 2}, places(one, "wide"))
         self.assertEqual(["narrow"], [group["group"] for group in one.ask(LIST_GROUPS, 4)["groups"]])
+        member = Member(both, "wide", ["orders", "pay"]).join_alone()
         self.assertEqual(GROUP_FORBIDDEN, one.ask(JOIN_GROUP, 9, group="wide")["error"])
+        until(lambda: "group wide, because the token of one may not read the topic pay" in node.said(), "it logs why")
+        self.assertEqual(0, member.leave()["error"])
+        consumer = Consumer(both, "wide", "first", names=["pay"]).wait_for(1)
+        self.assertEqual(GROUP_FORBIDDEN, Consumer(one, "wide", "second", names=["orders"]).heartbeat()["error"])
+        self.assertEqual(0, consumer.heartbeat(generation=-1)["error"])
+        self.assertEqual(GROUP_FORBIDDEN,
+                         one.ask(JOIN_GROUP, 9, group="wide", **Member(one, "wide", ["pay"]).terms)["error"])
+        # Once nobody reads the other topic, its offsets lock nobody out.
+        self.assertEqual(0, Member(one, "wide", ["orders"]).join_alone().leave()["error"])
+        Consumer(one, "wide", "second", names=["orders"]).wait_for(1)
         for call in (DESCRIBE_GROUPS, DELETE_GROUPS):
             groups = one.ask(call, 2, groups=["wide", "narrow"])["groups"]
             self.assertEqual([GROUP_FORBIDDEN, 0], [group["error"] for group in groups])

@@ -58,7 +58,7 @@ class ConsumerHeartbeat : public std::enable_shared_from_this<ConsumerHeartbeat>
     const Code code =
         request_.member_epoch > 0 && !request_.subscribed_topic_names && !request_.subscribed_topic_regex
             ? check_group_request(*context_, request_.group_id, coordinator)
-            : check_group_access(*context_, request_.group_id, coordinator, group_store);
+            : check_membership(*context_, request_.group_id, coordinator, group_store);
     if (code != Code::none) return {code};
     if (auto refusal = check_fields(request_); refusal.error_code != Code::none) return refusal;
     if (!request_.subscribed_topic_names || request_.member_epoch < 0) return {};

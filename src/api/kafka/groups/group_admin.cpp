@@ -281,7 +281,7 @@ void delete_next(const RuntimePtr& runtime, const std::shared_ptr<DeleteGroupsJo
       return context->respond(response, {.records = finished, .bytes = context->request_bytes()});
     if (started < response.results.size()) runtime->post(std::bind_front(&delete_next, runtime, job));
   };
-  const RequestContext& context = *job->context;
+  RequestContext& context = *job->context;
   const std::string_view group_id = job->response.results[at].group_id;
   if (const Code code = check_group_access(context, group_id, coordinator, group_store); code != Code::none)
     return finish(code);

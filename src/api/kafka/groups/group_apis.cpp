@@ -122,19 +122,80 @@ PendingResponse<Response> pending_response(const ContextPtr& context) {
           [context] { return context->is_gone(); }};
 }
 
+// Returns the name of a topic of these partitions that the client may not read.
+std::optional<std::string> unreadable_among(const RequestContext& context,
+                                            const std::vector<PartitionId>& partitions) {
+  const state::Topics& topics = context.service().logs()->logs();
+  for (const PartitionId id : partitions) {
+    const state::Partition* partition = topics.find(id);
+    if (partition != nullptr && !may_read_topic(context.grant(), topics.find(partition->topic_id)->name))
+      return topics.find(partition->topic_id)->name;
+  }
+  return std::nullopt;
+}
+
+std::optional<std::string> unreadable_among(const RequestContext& context, const GroupRecord& group) {
+  for (const MemberRecordPtr& member : group.members) {
+    if (auto topic = unreadable_among(context, partitions_owned_by(*member))) return topic;
+  }
+  return std::nullopt;
+}
+
+template <typename Member>
+std::optional<std::string> unreadable_among(const RequestContext& context, const std::vector<Member>& members,
+                                            Bytes Member::*subscription) {
+  for (const Member& member : members) {
+    const auto topics = subscribed_topics(member.*subscription);
+    if (!topics) return "(of a malformed subscription)";
+    for (const std::string_view topic : *topics) {
+      if (!may_read_topic(context.grant(), topic)) return std::string(topic);
+    }
+  }
+  return std::nullopt;
+}
+
+// The client must not learn the topic, so only the log has the reason.
+Code refuse_group(RequestContext& context, std::string_view group_id, std::string_view topic,
+                  const std::string& cause) {
+  context.warn("is refused in the group " + printable(group_id) + ", because the token of " +
+               context.grant()->name() + " may not read the topic " +
+               printable(topic.substr(0, limits::identifier_bytes_max)) + ", " + cause);
+  return Code::group_authorization_failed;
+}
+
+// The group's leader sees all subscriptions and assigns their partitions. A consumer of another topic may have
+// joined after the leader was checked.
+void respond_unless_foreign(const ContextPtr& context, std::string_view group_id,
+                            JoinGroupResponse response) {
+  if (const auto topic = unreadable_among(*context, response.members, &JoinGroupResponse::Member::metadata))
+    response = {refuse_group(*context, group_id, *topic, "to which a member subscribes")};
+  // With the leader's member id, a client could read and write the assignments.
+  if (response.leader != response.member_id && !response.leader.empty()) response.leader = "hidden";
+  context->respond(std::move(response));
+}
+
 void join_group(const RuntimePtr& runtime, const ContextPtr& context, JoinGroupRequest request) {
   request.version = context->version().number;
   request.client_id = context->client_id();
   request.client_host = context->client().host;
   runtime->run([context, request = std::move(request)](Coordinator* coordinator, const auto& group_store) {
-    const Code code = check_group_access(*context, request.group_id, coordinator, group_store);
+    const Code code = check_membership(*context, request.group_id, coordinator, group_store);
     if (code != Code::none) return context->respond(JoinGroupResponse{code});
     const std::string why = why_join_waits(*context, request.group_id, GroupProtocol::classic, request.member,
                                            *coordinator, group_store);
     if (!why.empty())
       return hold_join(context, request.group_id, why,
                        [context] { context->respond(JoinGroupResponse{Code::coordinator_not_available}); });
-    coordinator->join(group_store, request, pending_response<JoinGroupResponse>(context));
+    if (may_use_group(context->grant(), group_store.find(request.group_id),
+                      context->service().logs()->logs()))
+      return coordinator->join(group_store, request, pending_response<JoinGroupResponse>(context));
+    if (const auto topic =
+            unreadable_among(*context, request.protocols, &JoinGroupRequest::Protocol::metadata))
+      return context->respond(
+          JoinGroupResponse{refuse_group(*context, request.group_id, *topic, "to which it subscribes")});
+    coordinator->join(group_store, request,
+                      {std::bind_front(&respond_unless_foreign, context, request.group_id),
+                       [context] { return context->is_gone(); }});
   });
 }
 
@@ -156,7 +217,7 @@ void heartbeat(const RuntimePtr& runtime, const ContextPtr& context, HeartbeatRe
 
 void leave_group(const RuntimePtr& runtime, const ContextPtr& context, LeaveGroupRequest request) {
   runtime->run([context, request = std::move(request)](Coordinator* coordinator, const auto& group_store) {
-    Code code = check_group_access(*context, request.group_id, coordinator, group_store);
+    Code code = check_membership(*context, request.group_id, coordinator, group_store);
     if (request.members.size() > limits::group_members_max) code = Code::invalid_request;
     if (code != Code::none) return context->respond(LeaveGroupResponse{code});
     coordinator->leave(group_store, request, [context](LeaveGroupResponse response) {
@@ -174,12 +235,33 @@ Code check_group_request(const RequestContext& context, std::string_view group_i
   return coordinator == nullptr ? Code::not_coordinator : Code::none;
 }
 
-Code check_group_access(const RequestContext& context, std::string_view group_id,
-                        const Coordinator* coordinator, const state::ConsumerGroups& group_store) {
+Code check_group_access(RequestContext& context, std::string_view group_id, const Coordinator* coordinator,
+                        const state::ConsumerGroups& group_store) {
   if (const Code code = check_group_request(context, group_id, coordinator); code != Code::none) return code;
-  const bool may_use =
-      may_use_group(context.grant(), group_store.find(group_id), context.service().logs()->logs());
-  return may_use ? Code::none : Code::group_authorization_failed;
+  const state::ConsumerGroup* stored = group_store.find(group_id);
+  if (may_use_group(context.grant(), stored, context.service().logs()->logs())) return Code::none;
+  return refuse_group(
+      context, group_id, unreadable_among(context, service::partitions_read_by(stored)).value_or(""),
+      "in which the group has offsets; bellwetherctl group GROUP --topic TOPIC --remove deletes old ones");
+}
+
+Code check_membership(RequestContext& context, std::string_view group_id, const Coordinator* coordinator,
+                      const state::ConsumerGroups& group_store) {
+  if (const Code code = check_group_request(context, group_id, coordinator); code != Code::none) return code;
+  const state::ConsumerGroup* stored = group_store.find(group_id);
+  if (stored == nullptr || stored->members() == 0 ||
+      may_use_group(context.grant(), stored, context.service().logs()->logs()))
+    return Code::none;
+  // Only the members of another protocol type can decode their subscriptions.
+  const std::string& members = stored->assignment()->encoded_members;
+  if (!uses_consumer_protocol(stored) && protocol_type_of(*stored) != "consumer")
+    return check_group_access(context, group_id, coordinator, group_store);
+  const auto topic =
+      uses_consumer_protocol(stored)
+          ? unreadable_among(context, decode_group_record(members))
+          : unreadable_among(context, decode_group_metadata(members).value_or(GroupMetadata()).members,
+                             &MemberMetadata::subscription);
+  return topic ? refuse_group(context, group_id, *topic, "which the group's members read") : Code::none;
 }
 
 bool may_use_group(const service::GrantPtr& grant, const state::ConsumerGroup* stored,

@@ -42,8 +42,11 @@ void add_group_admin_apis(ApiTable& apis, const RuntimePtr& runtime);
 Code check_group_request(const RequestContext& context, std::string_view group_id,
                          const Coordinator* coordinator);
 // Checks any other request, which also needs may_use_group().
-Code check_group_access(const RequestContext& context, std::string_view group_id,
-                        const Coordinator* coordinator, const state::ConsumerGroups& group_store);
+Code check_group_access(RequestContext& context, std::string_view group_id, const Coordinator* coordinator,
+                        const state::ConsumerGroups& group_store);
+// Checks a request to join or leave. The group's offsets in topics that no member reads do not count (LG8).
+Code check_membership(RequestContext& context, std::string_view group_id, const Coordinator* coordinator,
+                      const state::ConsumerGroups& group_store);
 // Returns true if the grant may read every topic with an offset of the group, which may be null (LG8). Any
 // thread may call this.
 bool may_use_group(const service::GrantPtr& grant, const state::ConsumerGroup* stored,
