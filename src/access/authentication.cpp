@@ -8,6 +8,8 @@ namespace {
 
 Authenticated check_own_token(const Keyring& keyring, std::string_view token, std::uint64_t now_ms) {
   auto grant = keyring.grant_of(token);
+  if (!grant && keyring.logins() && !mark_in(token))
+    grant.error().what += ", and it is not a JWT either; a provider's opaque access tokens are not supported";
   if (grant && keyring.refuses_as_expired(**grant, now_ms))
     return failure(std::errc::timed_out, "the token of " + (*grant)->name() + " has expired");
   return grant;
@@ -20,6 +22,16 @@ Authenticated check_login(const Keyring& keyring, std::shared_ptr<const Grant> g
   if (keyring.is_revoked(grant->signer(), grant->name()))
     return failure(std::errc::permission_denied, why_revoked(keyring, grant->signer(), grant->name()));
   return grant;
+}
+
+// Only the refusal of a JWT with a valid signature begins with one of these texts, so nobody can invent names.
+std::string login_named_in(std::string_view why) {
+  for (const std::string_view start :
+       {"no rule matches the JWT of ", "too many rules match the JWT of ", "the login of "}) {
+    if (why.starts_with(start))
+      return std::string(why.substr(start.size(), why.find(' ', start.size()) - start.size()));
+  }
+  return {};
 }
 
 }  // namespace
@@ -52,7 +64,8 @@ void authenticate(const std::shared_ptr<const Keyring>& keyring, std::string_vie
 }
 
 MissingCredential what_client_lacks(std::string_view token, const Error& error) {
-  return {.failed_check = is_jwt(token) ? error.what : ""};
+  if (!is_jwt(token)) return {};
+  return {.failed_check = error.what, .login = login_named_in(error.what)};
 }
 
 bool is_worth_stealing(const Keyring& keyring, std::string_view token) {

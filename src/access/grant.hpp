@@ -51,6 +51,9 @@ class Grant {
   // Returns the name in the form in which the cluster remembers revoked ones (SC17): the mark of the secret behind the token, a
   // blank, and the name.
   std::string bearer() const { return to_string(is_login() ? login_mark : signer_) + " " + name_; }
+  // Returns the e-mail address of a login, for display only, or an empty text.
+  const std::string& email() const { return email_; }
+  void set_email(const std::string& email) { email_ = email; }
   bool is_login() const { return is_login_name(name_); }
   // Returns the mark of the token's secret, or the fingerprint of the key that has signed the JWT.
   const Mark& signer() const { return signer_; }
@@ -77,6 +80,7 @@ class Grant {
   Result<void> add_topics(Right right, std::string_view verb, std::string_view word);
 
   std::string name_;
+  std::string email_;
   std::string text_of_rights_;
   Mark signer_{};
   std::optional<std::uint64_t> ends_ms_;

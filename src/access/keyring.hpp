@@ -47,6 +47,8 @@ class Keyring {
   // A node that starts does not know yet who was revoked while it was away (SC17).
   void await_revocations() { revoked_ = nullptr; }
   void revoke(std::shared_ptr<const RevokedNames> names);
+  // Returns null until knows_revoked() holds. Each entry has the form of Grant::bearer().
+  const std::shared_ptr<const RevokedNames>& revoked() const { return revoked_; }
   bool knows_revoked() const { return revoked_ != nullptr; }
   // A login's name is revoked whatever `secret` is.
   bool is_revoked(const Mark& secret, std::string_view name) const;

@@ -4,8 +4,10 @@
 // Threads: the I/O thread.
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -40,17 +42,33 @@ class Logins {
   // Errors: no_such_file_or_directory if no provider has `dashboard`; a deferral until its discovery has succeeded.
   virtual Result<SingleSignOn> single_sign_on() const = 0;
 
-  // A request has either the first three fields or the last one.
+  // The dashboard sends either the first three fields or the refresh token.
   struct TokenRequest {
     std::string code = {};
     std::string code_verifier = {};
     std::string redirect_uri = {};
     std::string refresh_token = {};
+    // A terminal begins with the challenge, polls with the device code and the verifier, and later sends the refresh token (LI17).
+    bool is_from_terminal = false;
+    std::string code_challenge = {};
+    std::string device_code = {};
+  };
+  // The fields are those of RFC 8628, section 3.2.
+  struct DeviceAuthorization {
+    std::string device_code;
+    std::string user_code;
+    std::string verification_uri;
+    std::string verification_uri_complete;
+    std::uint32_t expires_in = 0;
+    std::uint32_t interval = 0;
   };
   struct Tokens {
     std::string id_token;
     // The provider need not send a refresh token.
     std::string refresh_token;
+    // A terminal first gets this instead of tokens, and then "authorization_pending" or "slow_down" until its user has agreed.
+    std::optional<DeviceAuthorization> device = {};
+    std::string pending = {};
   };
   // Posts the request once to the provider's token endpoint, and calls `done` as verify() does. The caller still has to
   // authenticate the ID token.
@@ -60,11 +78,14 @@ class Logins {
 
   // Members whose files have the same content have the same fingerprint, however the files are laid out.
   virtual Fingerprint file_fingerprint() const = 0;
+  virtual std::vector<std::string> labels() const { return {}; }
   struct Failure {
     // The label is empty if the file itself cannot be used.
     std::string label;
     // The text says what fails and what the node does meanwhile.
     std::string text;
+    // Otherwise the known keys bridge a short outage.
+    bool refuses_logins = false;
   };
   // Returns what is failing at the moment, however briefly.
   virtual std::vector<Failure> failures() const = 0;

@@ -11,6 +11,8 @@ struct MissingCredential {
   std::string_view name = "a valid token";
   // This is empty unless the client has sent a JWT (LI5).
   std::string failed_check = {};
+  // This tells apart the people behind one address. It is empty unless the JWT is authentic.
+  std::string login = {};
 
   static MissingCredential tls() { return {"TLS"}; }
   std::string text() const {

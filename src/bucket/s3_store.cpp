@@ -17,7 +17,9 @@ constexpr std::size_t listing_pages_max = 5000;
 class S3Store final : public ObjectStore {
  public:
   S3Store(Settings settings, int attempts, std::function<std::uint64_t()> now_ms)
-      : settings_(std::move(settings)), attempts_(attempts), now_ms_(std::move(now_ms)) {}
+      : settings_(std::move(settings)), attempts_(attempts), now_ms_(std::move(now_ms)) {
+    caller_.allow_proxy();
+  }
 
   Result<void> put(const std::string& key, const Bytes& body) override {
     S3Request request = request_for("PUT", key);

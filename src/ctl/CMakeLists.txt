@@ -6,6 +6,7 @@ add_executable(bellwetherctl
   command_hint.cpp commands.cpp common_flags.cpp confirmation.cpp defaults.cpp http_calls.cpp input.cpp main.cpp options.cpp output.cpp
   progress_line.cpp table.cpp terminal.cpp
   access/access_commands.cpp access/access_options.cpp access/proxy_command.cpp access/revoke_command.cpp access/secret_command.cpp
+  access/login_command.cpp access/login_relay.cpp access/login_renewal.cpp access/saved_login.cpp access/seen_names.cpp
   access/tokens_command.cpp access/user_of_connection.cpp
   backup/backup_command.cpp backup/backup_options.cpp backup/backup_source.cpp backup/backup_view.cpp backup/new_cluster.cpp backup/restore_command.cpp
   backup/verify_bucket_command.cpp

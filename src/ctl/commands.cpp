@@ -9,6 +9,7 @@
 #include "ctl/cluster/member_choice.hpp"
 #include "ctl/cluster/member_status.hpp"
 #include "ctl/cluster/problems_view.hpp"
+#include "ctl/cluster/reachable_members.hpp"
 #include "ctl/cluster/status_view.hpp"
 #include "ctl/confirmation.hpp"
 #include "ctl/http_calls.hpp"
@@ -101,9 +102,19 @@ Result<std::vector<MemberStatus>> members_known(const Options& options) {
   return failure(std::errc::protocol_error, "the member sent an unexpected response");
 }
 
+// The user may know a member only by its published port.
+Result<MemberStatus> named_member(const Options& options, const std::vector<MemberStatus>& members) {
+  auto chosen = choose_member(members, options.member);
+  if (chosen || options.member.find(':') == std::string::npos) return chosen;
+  auto outside = with_reachable_addresses(options, members).and_then([&options](const auto& reachable) {
+    return choose_member(reachable, options.member);
+  });
+  return outside ? outside : chosen;
+}
+
 int run_move_leader(const Options& options) {
   const auto known = members_known(options);
-  const auto chosen = known ? choose_member(*known, options.member) : tl::unexpected(known.error());
+  const auto chosen = known ? named_member(options, *known) : tl::unexpected(known.error());
   if (!chosen) return not_done(chosen.error().what);
   return administer(options, MoveLeaderRequest{chosen->id},
                     "member " + std::to_string(number(chosen->id)) + " leads now");
@@ -112,7 +123,7 @@ int run_move_leader(const Options& options) {
 int run_remove(const Options& options) {
   const auto known = members_known(options);
   // The cluster takes the removal of a stranger for one that is done already, but a person has mistyped the word.
-  const auto chosen = known ? choose_member(*known, options.member) : tl::unexpected(known.error());
+  const auto chosen = known ? named_member(options, *known) : tl::unexpected(known.error());
   if (!chosen) return not_done(chosen.error().what);
   if (!is_meant(options, question_before_removal(*known, *chosen))) return 1;
   const std::string success = "member " + std::to_string(number(chosen->id)) + " is removed";
@@ -178,6 +189,8 @@ constexpr CommandEntry command_table[] = {
     {Command::authority, "authority", run_authority},
     {Command::tokens, "tokens", run_tokens},
     {Command::revoke, "revoke", run_revoke},
+    {Command::login, "login", run_login},
+    {Command::logout, "logout", run_logout},
     {Command::proxy, "proxy", run_proxy},
 };
 

@@ -57,6 +57,8 @@ int run_authority(const Options& options);
 int run_revoke(const Options& options);
 int run_purge(const Options& options);
 int run_tokens(const Options& options);
+int run_login(const Options& options);
+int run_logout(const Options& options);
 int run_proxy(const Options& options);
 
 int print(const std::string& text);    // returns 0, or 1 if stdout cannot be written

@@ -21,15 +21,6 @@ namespace fs = std::filesystem;
 constexpr const char* file_of_machine = "/etc/bellwetherctl.conf";
 constexpr std::array<std::string_view, 4> names_of_defaults = {"clusterip", "token", "secret", "ca"};
 
-// By the XDG Base Directory Specification, which has programs ignore a relative path.
-fs::path file_of_user() {
-  const fs::path in_folder = "bellwether/ctl.conf";
-  const char* const config = std::getenv("XDG_CONFIG_HOME");
-  if (config != nullptr && *config == '/') return config / in_folder;
-  const char* const home = std::getenv("HOME");
-  return home != nullptr && *home == '/' ? home / (".config" / in_folder) : fs::path();
-}
-
 bool is_set(std::string_view name) { return std::getenv(settings::variable_of(name).c_str()) != nullptr; }
 
 Result<std::map<std::string, std::string>> values_in(const fs::path& path) {
@@ -54,8 +45,18 @@ Result<std::map<std::string, std::string>> values_in(const fs::path& path) {
 
 }  // namespace
 
+// By the XDG Base Directory Specification, which has programs ignore a relative path.
+fs::path folder_of_user() {
+  const fs::path in_folder = "bellwether";
+  const char* const config = std::getenv("XDG_CONFIG_HOME");
+  if (config != nullptr && *config == '/') return config / in_folder;
+  const char* const home = std::getenv("HOME");
+  return home != nullptr && *home == '/' ? home / (".config" / in_folder) : fs::path();
+}
+
 Result<void> take_defaults() {
-  for (const fs::path& path : {file_of_user(), fs::path(file_of_machine)}) {
+  const fs::path folder = folder_of_user();
+  for (const fs::path& path : {folder.empty() ? folder : folder / "ctl.conf", fs::path(file_of_machine)}) {
     const auto values = values_in(path);
     if (!values) return tl::unexpected(values.error());
     const bool has_login = is_set("token") || is_set("secret");

@@ -4,6 +4,7 @@
 #include <exception>
 #include <string>
 
+#include "ctl/access/login_renewal.hpp"
 #include "ctl/cluster/local_listeners.hpp"
 #include "ctl/commands.hpp"
 #include "ctl/defaults.hpp"
@@ -18,6 +19,8 @@ int main(int argc, char** argv) try {
   const ParsedOptions parsed = parse_options(argc, argv);
   if (parsed.exit_status) return *parsed.exit_status;
   std::signal(SIGPIPE, SIG_IGN);
+  const auto login = use_saved_login(parsed.options);
+  if (!login) return not_done(login.error().what);
   const int status = run(parsed.options);
   if (status == 1 && parsed.options.asks_usual_member) {
     const std::string hint = hint_at_other_address();

@@ -22,6 +22,7 @@
 #include "settings/number.hpp"
 #include "settings/place_in_log.hpp"
 #include "settings/readers.hpp"
+#include "state/tables.hpp"
 
 namespace bellwether::ctl {
 namespace {
@@ -372,7 +373,7 @@ std::vector<settings::HelpSection> help_sections() {
             "purge", "bench"}},
           {"Backup and recovery", {"backup", "check", "restore", "inspect", "recover"}},
           {"TLS and authentication",
-           {"secret", "token", "certificate", "authority", "tokens", "revoke", "proxy"}}};
+           {"secret", "token", "certificate", "authority", "tokens", "revoke", "login", "logout", "proxy"}}};
 }
 
 settings::Command define(Options& options) {
@@ -427,13 +428,16 @@ settings::Command define(Options& options) {
                        define_authority(options),
                        define_tokens(options),
                        define_revoke(options),
+                       define_login(options),
+                       define_logout(options),
                        define_proxy(options)},
           .footer =
               "bellwetherctl COMMAND --help shows a command's flags. Exit status: 0 success, 1 failure, 2 "
               "usage error.\n"
               "Defaults for clusterip, token, secret and ca come from ~/.config/bellwether/ctl.conf\n"
               "and /etc/bellwetherctl.conf, one NAME = VALUE per line.",
-          .version = std::string("bellwetherctl ") + version_with_commit(),
+          .version = std::string("bellwetherctl ") + version_with_commit() + " (level " +
+                     std::to_string(state::newest_level) + ")",
           .sections = help_sections()};
 }
 
@@ -442,8 +446,9 @@ bool talks_to_cluster(const Options& options) {
   if (command == Command::check) return false;
   if (command == Command::restore) return options.directory.empty();
   if (command == Command::tokens) return options.file.empty();
-  constexpr std::array others = {Command::bench, Command::inspect,     Command::recover,  Command::secret,
-                                 Command::token, Command::certificate, Command::authority};
+  constexpr std::array others = {Command::bench,     Command::inspect, Command::recover,
+                                 Command::secret,    Command::token,   Command::certificate,
+                                 Command::authority, Command::login,   Command::logout};
   return std::ranges::find(others, command) == others.end();
 }
 
@@ -510,7 +515,8 @@ ParsedOptions parse_options(int argc, char** argv) {
     parsed.exit_status = 2;
   }
   options.bench = std::move(outcome.passed_on);
-  options.asks_usual_member = options.members.empty() && talks_to_cluster(options);
+  options.talks_to_cluster = talks_to_cluster(options);
+  options.asks_usual_member = options.members.empty() && options.talks_to_cluster;
   if (options.members.empty()) options.members = {settings::usual_member};
   return parsed;
 }

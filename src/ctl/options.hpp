@@ -61,6 +61,8 @@ enum class Command {
   authority,
   tokens,
   revoke,
+  login,
+  logout,
   proxy
 };
 
@@ -140,6 +142,7 @@ struct Options {
   std::vector<std::string> members;  // HOST:PORT
   bool asks_usual_member = false;    // nobody has named a member
   std::string login;                 // " --secret FILE" or " --token FILE", for the commands that are shown
+  bool talks_to_cluster = false;
   bool json = false;
   std::chrono::milliseconds timeout{10'000};
 
@@ -204,6 +207,7 @@ struct Options {
 
   std::string name;  // revoke
   bool undoes = false;
+  std::string ca_file;  // login
 
   std::uint16_t port = 8001;  // proxy: programs that are told nothing look there
 

@@ -5,6 +5,7 @@ bellwether_runs_once(login_settings)
 
 bellwether_layer(login
   SOURCES claims.cpp http_provider_client.cpp jwt.cpp key_file.cpp key_set.cpp key_source.cpp login_service.cpp
+          token_messages.cpp
   DEPENDS login_settings service storage codec
   LIBRARIES bellwether_cjose)
 bellwether_runs_once(login)

@@ -6,6 +6,7 @@
 #include <sstream>
 #include <vector>
 
+#include "base/printable.hpp"
 #include "protocol/plain_json.hpp"
 
 namespace bellwether::login {
@@ -25,12 +26,18 @@ bool is_or_has(const Json* claim, const Json& value) {
 }
 
 Result<void> check_audience(const Json& claims, const Provider& provider) {
-  const Json* aud = field_of(claims, "aud");
+  // Cognito's access tokens name only their client.
+  const bool names_client = !claims.contains("aud") && !text_of(claims, "client_id").empty();
+  const std::string name = names_client && provider.takes_client_id_as_audience ? "client_id" : "aud";
+  const Json* aud = field_of(claims, name);
   if (std::ranges::any_of(provider.audience, [aud](const std::string& one) { return is_or_has(aud, one); }))
     return {};
   const Json expected = provider.audience;
-  return bad_claims("the JWT's aud is " + shown(aud) + ", but " + provider.label + " expects one of " +
-                    shown(&expected));
+  return bad_claims("the JWT's " + name + " is " + shown(aud) + ", but " + provider.label +
+                    " expects one of " + shown(&expected) +
+                    (names_client && aud == nullptr
+                         ? R"(; with "client_id_as_audience": true, its client_id would count)"
+                         : ""));
 }
 
 // Returns the end of the login.
@@ -80,6 +87,12 @@ void split_scopes(Json& claims) {
 std::string describe_claim(const Json& claims, const std::string& name, bool is_email_unverified) {
   if (is_email_unverified && (name == "email" || name == "/email"))
     return "email does not count, because email_verified is not true";
+  // Entra ID replaces a long list by a reference (OpenID Connect Core 1.0, section 5.6.2).
+  const Json* referenced = field_of(claims, "_claim_names");
+  if (!claims.contains(name) && referenced != nullptr && referenced->contains(name))
+    return name +
+           " is left out by the provider, usually because the list is too long; match roles, or have it send "
+           "fewer";
   return name + " is " + shown(claim_at(claims, name));
 }
 
@@ -114,7 +127,13 @@ std::string why_no_rule_matches(const Json& claims, const Provider& provider, bo
         text.append(text.empty() ? ": " : "; ").append(describe_claim(claims, name, is_email_unverified));
     }
   }
-  return text;
+  return text + " (bellwetherctl tokens FILE shows all claims of a JWT)";
+}
+
+// An operator needs the address to tell whose name an opaque `sub` is. It gives no permission.
+std::string shown_email(const Json& claims) {
+  constexpr std::size_t email_bytes_max = 254;
+  return printable(text_of(claims, "email").substr(0, email_bytes_max));
 }
 
 }  // namespace
@@ -124,6 +143,7 @@ Result<Login> login_of(Json claims, const Provider& provider, const access::Fing
   if (const auto fits = check_audience(claims, provider); !fits) return tl::unexpected(fits.error());
   const auto ends_ms = check_times(claims, provider, now_ms);
   if (!ends_ms) return tl::unexpected(ends_ms.error());
+  const std::string email = shown_email(claims);
   const bool is_email_unverified = drop_unverified_email(claims);
   split_scopes(claims);
   const Json* value = claim_at(claims, provider.name_claim);
@@ -141,6 +161,7 @@ Result<Login> login_of(Json claims, const Provider& provider, const access::Fing
   }
   auto grant = access::Grant::of_login(name, *rights, *ends_ms, signer);
   if (!grant) return bad_claims("too many rules match the JWT of " + name + ": " + grant.error().what);
+  grant->set_email(is_email_unverified && !email.empty() ? email + " (not verified)" : email);
   return Login{std::make_shared<const access::Grant>(*std::move(grant)), std::move(whole_name)};
 }
 

@@ -1,9 +1,10 @@
 // Calls identity providers by HTTP.
-// Source:  OpenID Connect Discovery 1.0, section 4; RFC 6749, sections 4.1.3, 5 and 6; RFC 7636, section 4.5.
+// Source:  OpenID Connect Discovery 1.0, section 4.
 #include <algorithm>
 #include <asio/executor_work_guard.hpp>
 #include <asio/io_context.hpp>
 #include <asio/post.hpp>
+#include <map>
 #include <nlohmann/json.hpp>
 #include <thread>
 #include <utility>
@@ -13,6 +14,7 @@
 #include "base/printable.hpp"
 #include "login/provider_client.hpp"
 #include "login/strict_json.hpp"
+#include "login/token_messages.hpp"
 #include "settings/credentials.hpp"
 #include "settings/plain_text.hpp"
 #include "transport/coroutine.hpp"
@@ -61,7 +63,9 @@ asio::awaitable<Result<HttpResponse>> call_provider(ProviderPtr provider, Provid
   if (!*kept) *kept = std::make_unique<transport::HttpCaller>(executor, *url, provider_call_within);
   transport::HttpCaller& caller = **kept;
   caller.trust_only(provider->ca_file);
-  const transport::Deadline deadline(executor, provider_call_within, [&caller] { caller.time_out(); });
+  caller.allow_proxy();
+  const transport::Deadline deadline(executor, provider_call_within + caller.detour_max(),
+                                     [&caller] { caller.time_out(); });
   transport::HttpCaller::Request call{
       request.form.empty() ? "GET" : "POST", url->path,
       "Accept: application/json, application/jwk-set+json\r\n" + request.headers,
@@ -78,8 +82,7 @@ asio::awaitable<Result<std::string>> get_document(ProviderPtr provider, Provider
   CallerPtr caller;
   auto response = co_await call_provider(std::move(provider), request, &caller);
   if (!response) co_return tl::unexpected(response.error());
-  if (response->status != status_ok)
-    co_return call_failure(request.url, "responds with the status " + std::to_string(response->status));
+  if (response->status != status_ok) co_return call_failure(request.url, describe_status(*response));
   co_return std::move(response->body);
 }
 
@@ -91,6 +94,10 @@ asio::awaitable<Result<Json>> discover(ProviderPtr provider) {
   if (!text) co_return tl::unexpected(text.error());
   auto document = parse_object(*text);
   if (!document) co_return call_failure(request.url, "sends a document that " + document.error().what);
+  if (text_of(*document, "issuer").find("{tenantid}") != std::string::npos)
+    co_return call_failure(
+        request.url,
+        R"(serves all tenants of Entra ID; put your tenant's id into "issuer" in the file of --logins)");
   if (text_of(*document, "issuer") != issuer) {
     co_return call_failure(request.url, "names the issuer " + shown(field_of(*document, "issuer")) +
                                             ", which \"issuer\" in the file of --logins has to equal");
@@ -112,9 +119,15 @@ Result<std::string> discovered_url(const Provider& provider, const Result<Json>&
 
 Result<Endpoints> endpoints_in(const Provider& provider, const Result<Json>& document) {
   const auto authorization = discovered_url(provider, document, "authorization_endpoint");
-  if (!authorization) return tl::unexpected(authorization.error());
+  if (!authorization && provider.dashboard) return tl::unexpected(authorization.error());
   return discovered_url(provider, document, "token_endpoint").map([&](const std::string& token) {
-    return Endpoints{*authorization, token};
+    const Json methods = document->value("token_endpoint_auth_methods_supported", Json::array());
+    const auto offers = [&methods](const char* method) {
+      return std::count(methods.begin(), methods.end(), method) > 0;
+    };
+    return Endpoints{authorization.value_or(""), token,
+                     discovered_url(provider, document, "device_authorization_endpoint").value_or(""),
+                     offers("client_secret_post") && !offers("client_secret_basic")};
   });
 }
 
@@ -141,7 +154,7 @@ asio::awaitable<Fetched> fetch_from(ProviderPtr provider) {
   Result<Json> document;
   if (provider->needs_discovery()) document = co_await discover(provider);
   Fetched fetched;
-  if (provider->dashboard) fetched.endpoints = endpoints_in(*provider, document);
+  if (provider->dashboard || provider->terminal) fetched.endpoints = endpoints_in(*provider, document);
   const Result<std::string> source =
       provider->keys.empty() ? discovered_url(*provider, document, "jwks_uri") : provider->keys;
   if (source) {
@@ -150,40 +163,6 @@ asio::awaitable<Fetched> fetch_from(ProviderPtr provider) {
     fetched.keys = tl::unexpected(source.error());
   }
   co_return fetched;
-}
-
-Result<std::string> form_of(const DashboardClient& client, const Logins::TokenRequest& request) {
-  const auto secret = client.secret_file.empty() ? std::string() : credential_in(client.secret_file);
-  if (!secret) return tl::unexpected(secret.error());
-  std::string form =
-      request.refresh_token.empty() ? "grant_type=authorization_code" : "grant_type=refresh_token";
-  const auto add = [&form](std::string_view name, std::string_view value) {
-    if (!value.empty())
-      form.append("&").append(name).append("=").append(transport::percent_encoded(value, "-_.~"));
-  };
-  add("code", request.code);
-  add("code_verifier", request.code_verifier);
-  add("redirect_uri", request.redirect_uri);
-  add("refresh_token", request.refresh_token);
-  add("client_id", client.client_id);
-  add("client_secret", *secret);
-  return form;
-}
-
-Result<Logins::Tokens> tokens_in(const HttpResponse& response, const std::string& url) {
-  const Json body = parse_object(response.body).value_or(Json::object());
-  if (response.status == status_ok && !body.empty()) {
-    Logins::Tokens tokens{text_of(body, "id_token"), text_of(body, "refresh_token")};
-    if (access::is_jwt(tokens.id_token)) return tokens;
-    return failure(std::errc::permission_denied, "the provider has sent no ID token");
-  }
-  if ((response.status != 400 && response.status != 401 && response.status != 403) || !body.contains("error"))
-    return call_failure(url,
-                        "responds with the status " + std::to_string(response.status) + " and no tokens");
-  const Json* description = field_of(body, "error_description");
-  return failure(std::errc::permission_denied,
-                 "the provider has refused the login: " + shown(field_of(body, "error")) +
-                     (description == nullptr ? "" : ", " + shown(description)));
 }
 
 class HttpProviderClient final : public ProviderClient {
@@ -197,10 +176,9 @@ class HttpProviderClient final : public ProviderClient {
   void fetch(ProviderPtr provider, std::function<void(Fetched)> done) override {
     start(fetch_from(std::move(provider)), std::move(done));
   }
-  void request_tokens(ProviderPtr provider, std::string token_endpoint, Logins::TokenRequest request,
+  void request_tokens(ProviderPtr provider, Endpoints endpoints, Logins::TokenRequest request,
                       OnTokens done) override {
-    start(post_for_tokens(std::move(provider), std::move(token_endpoint), std::move(request)),
-          std::move(done));
+    start(post_for_tokens(std::move(provider), std::move(endpoints), std::move(request)), std::move(done));
   }
 
  private:
@@ -214,26 +192,46 @@ class HttpProviderClient final : public ProviderClient {
 
   IdleCaller take_caller(const ProviderPtr& provider, const std::string& url) {
     const transport::Clock::time_point now = transport::Clock::now();
-    std::erase_if(idle_callers_, [&](const IdleCaller& idle) {
-      return idle.provider != provider || idle.url != url || idle.kept_until <= now;
-    });
-    if (idle_callers_.empty()) return {provider, url, now + authorities_kept_for};
-    IdleCaller taken = std::move(idle_callers_.back());
-    idle_callers_.pop_back();
+    std::erase_if(idle_callers_, [&](const IdleCaller& idle) { return idle.kept_until <= now; });
+    const auto same = std::ranges::find_if(
+        idle_callers_, [&](const IdleCaller& idle) { return idle.provider == provider && idle.url == url; });
+    if (same == idle_callers_.end()) return {provider, url, now + authorities_kept_for};
+    IdleCaller taken = std::move(*same);
+    idle_callers_.erase(same);
     return taken;
   }
 
-  asio::awaitable<Result<Logins::Tokens>> post_for_tokens(ProviderPtr provider, std::string url,
+  // Discovery lists what the provider supports, but a client may be registered for only one way to send its secret. So
+  // the other way is tried after a refusal, and is kept if it works.
+  asio::awaitable<Result<Logins::Tokens>> post_for_tokens(ProviderPtr provider, Endpoints endpoints,
                                                           Logins::TokenRequest wanted) {
-    auto form = form_of(provider->dashboard.value_or(DashboardClient()), wanted);
-    if (!form) co_return tl::unexpected(form.error());
-    const ProviderRequest request{url, "Content-Type: application/x-www-form-urlencoded\r\n",
-                                  *std::move(form)};
+    const DashboardClient client =
+        (wanted.is_from_terminal && provider->terminal ? provider->terminal : provider->dashboard)
+            .value_or(DashboardClient());
+    const auto secret = client.secret_file.empty() ? std::string() : credential_in(client.secret_file);
+    if (!secret) co_return tl::unexpected(secret.error());
+    const std::string url = wanted.code_challenge.empty() ? endpoints.token : endpoints.device_authorization;
+    const auto known =
+        is_secret_in_body_.try_emplace(client.client_id, endpoints.prefers_secret_in_body).first;
+    const auto request_with = [&](bool is_in_body) {
+      TokenPost post = token_post(wanted, client, *secret, is_in_body);
+      return ProviderRequest{url, std::move(post.headers), std::move(post.form)};
+    };
+    const bool is_in_body = known->second;
     IdleCaller taken = take_caller(provider, url);
-    const auto response = co_await call_provider(provider, request, &taken.caller);
+    ProviderRequest request = request_with(is_in_body);
+    auto response = co_await call_provider(provider, request, &taken.caller);
+    if (response && !secret->empty() && refuses_client(*response)) {
+      request = request_with(!is_in_body);
+      auto second = co_await call_provider(provider, request, &taken.caller);
+      if (second && !refuses_client(*second)) known->second = !is_in_body;
+      if (!second || !refuses_client(*second)) response = std::move(second);
+    }
     idle_callers_.push_back(std::move(taken));
     if (!response) co_return tl::unexpected(response.error());
-    co_return tokens_in(*response, url);
+    auto tokens = tokens_in(*response, wanted);
+    if (!tokens && access::is_deferred(tokens.error())) co_return call_failure(url, tokens.error().what);
+    co_return tokens;
   }
 
   template <typename Value>
@@ -253,7 +251,8 @@ class HttpProviderClient final : public ProviderClient {
   const asio::any_io_executor io_thread_;
   asio::io_context io_{1};
   asio::executor_work_guard<asio::io_context::executor_type> keeps_running_{io_.get_executor()};
-  // Only the client's own thread uses this list.
+  // Only the client's own thread uses these two. The key is a client id.
+  std::map<std::string, bool> is_secret_in_body_;
   std::vector<IdleCaller> idle_callers_;
   std::thread thread_{[this] { io_.run(); }};
 };

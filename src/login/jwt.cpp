@@ -60,6 +60,15 @@ bool is_security_event(const JwtParts& parts) {
   return parts.claims.contains("events") || typ.ends_with("logout+jwt") || typ.ends_with("secevent+jwt");
 }
 
+// Entra ID signs the tokens for Microsoft's own APIs in a way that only those can verify.
+std::string hint_about_graph(const JwtParts& parts) {
+  const std::string aud = text_of(parts.claims, "aud");
+  if (aud != "00000003-0000-0000-c000-000000000000" && !aud.starts_with("https://graph.microsoft.com"))
+    return {};
+  return "; it is a token for Microsoft Graph, so request a scope of your own application, such as "
+         "api://APP-ID/.default";
+}
+
 // Keys of different types may share a kid (RFC 7517, section 4.5), so the JWT is checked against each of them.
 Verdict check_signed(const TrustedProvider& provider, std::string_view jwt, JwtParts parts,
                      std::uint64_t now_ms) {
@@ -74,7 +83,7 @@ Verdict check_signed(const TrustedProvider& provider, std::string_view jwt, JwtP
     if (!key.fits(alg)) {
       if (!refusal) refusal = bad_jwt("the JWT's alg is \"" + alg + "\", which is not that of its key");
     } else if (!key.has_signed(jwt, parts.signature)) {
-      refusal = bad_jwt("the JWT's signature is not valid");
+      refusal = bad_jwt("the JWT's signature is not valid" + hint_about_graph(parts));
     } else {
       auto login = login_of(std::move(parts.claims), *provider.settings, provider.signer_of(key), now_ms);
       return login ? Verdict(*std::move(login)) : Verdict(std::move(login.error()));
@@ -104,7 +113,7 @@ Verdict check_jwt(const Trust& trust, std::string_view jwt, std::uint64_t now_ms
       std::ranges::find_if(trust, [&iss](const TrustedProvider& one) { return one.settings->issuer == iss; });
   if (provider == trust.end()) {
     return bad_jwt("the JWT's iss is " + shown(field_of(parts->claims, "iss")) +
-                   ", which is the issuer of no provider in this node's --logins");
+                   ", which is the issuer of no provider in this node's --logins" + hint_about_graph(*parts));
   }
   return check_signed(*provider, jwt, *std::move(parts), now_ms);
 }

@@ -18,6 +18,8 @@ namespace {
 // The I/O thread answers all logins of a job in one step.
 constexpr std::size_t logins_per_job_max = 16;
 constexpr std::size_t logged_names_max = 1'000;
+// Only a login shows that the token endpoint works again, and there may be none for days.
+constexpr std::chrono::minutes token_failure_reported_for{15};
 
 const StepName login_step("login");
 
@@ -30,7 +32,8 @@ std::array<unsigned char, SHA256_DIGEST_LENGTH> digest_of_jwt(std::string_view j
 // The causes of a failed fetch name internal addresses, so only the log and the list of problems have them.
 tl::unexpected<Error> provider_is_unreachable() {
   return access::deferral(
-      "this node cannot reach the identity provider at the moment; retry, or ask bellwetherctl doctor why");
+      "this node cannot reach the identity provider, or its entry in --logins is wrong; bellwetherctl doctor "
+      "says why");
 }
 
 std::string describe_failure(const KeySource& source) {
@@ -123,8 +126,26 @@ std::vector<access::Logins::Failure> LoginService::failures() const {
   std::vector<Failure> all;
   if (!file_failure_.empty()) all.push_back({{}, file_failure_});
   for (const auto& [label, source] : sources_) {
-    if (!source->failure().empty()) all.push_back({label, describe_failure(*source)});
+    const Provider& provider = *source->provider().settings;
+    const bool lacks_endpoints = (provider.dashboard || provider.terminal) && !source->endpoints();
+    const bool gives_no_tokens = label == token_failure_label_ && !token_failure_.empty() &&
+                                 Clock::now() < token_failed_at_ + token_failure_reported_for;
+    if (!source->failure().empty()) {
+      all.push_back({label, describe_failure(*source),
+                     source->provider().keys->keys.empty() || lacks_endpoints || gives_no_tokens});
+    } else if (gives_no_tokens) {
+      all.push_back({label,
+                     "the last login at the identity provider " + label + " has failed: " + token_failure_,
+                     true});
+    }
   }
+  return all;
+}
+
+std::vector<std::string> LoginService::labels() const {
+  std::vector<std::string> all;
+  all.reserve(sources_.size());
+  for (const auto& [label, source] : sources_) all.push_back(label);
   return all;
 }
 
@@ -216,13 +237,33 @@ void LoginService::remember(std::string_view jwt, const Login& login) {
     node_.info("the login " + login.whole_name + " has the name " + login.grant->name());
 }
 
-// ---- single sign-on for the dashboard
+// ---- single sign-on for the dashboard and for terminals
 
 const KeySource* LoginService::dashboard_source() const {
   for (const auto& [label, source] : sources_) {
     if (source->provider().settings->dashboard) return source.get();
   }
   return nullptr;
+}
+
+// Anybody can use a public client directly. But the dashboard's secret is lent to terminals only if the file says so.
+Result<const KeySource*> LoginService::terminal_source() const {
+  const KeySource* found = nullptr;
+  for (const auto& [label, source] : sources_) {
+    const Provider& provider = *source->provider().settings;
+    if (provider.terminal ||
+        (found == nullptr && provider.dashboard && provider.dashboard->secret_file.empty()))
+      found = source.get();
+  }
+  if (found == nullptr)
+    return failure(std::errc::no_such_file_or_directory,
+                   "no provider in this node's --logins has \"terminal\"");
+  const std::optional<Endpoints>& endpoints = found->endpoints();
+  if (!endpoints) return provider_is_unreachable();
+  if (!endpoints->device_authorization.empty()) return found;
+  return failure(
+      std::errc::no_such_file_or_directory,
+      "the identity provider has no device_authorization_endpoint, which a login at a terminal needs");
 }
 
 Result<access::Logins::SingleSignOn> LoginService::single_sign_on() const {
@@ -239,7 +280,10 @@ Result<access::Logins::SingleSignOn> LoginService::single_sign_on() const {
 
 // The call needs no token, so its rate is limited to protect the provider.
 void LoginService::request_tokens(const TokenRequest& request, std::function<void(Result<Tokens>)> done) {
-  if (const auto offer = single_sign_on(); !offer) return done(tl::unexpected(offer.error()));
+  const auto found = request.is_from_terminal
+                         ? terminal_source()
+                         : single_sign_on().map([this](const auto&) { return dashboard_source(); });
+  if (!found) return done(tl::unexpected(found.error()));
   const Clock::time_point now = Clock::now();
   std::erase_if(recent_token_requests_,
                 [now](Clock::time_point at) { return now - at >= std::chrono::seconds(1); });
@@ -249,16 +293,25 @@ void LoginService::request_tokens(const TokenRequest& request, std::function<voi
         failure(std::errc::device_or_resource_busy, "too many logins are in progress; retry in a second"));
   ++token_requests_in_flight_;
   recent_token_requests_.push_back(now);
-  const KeySource& source = *dashboard_source();
-  auto on_tokens = [this, done = std::move(done)](Result<Tokens> tokens) {
+  const KeySource& source = **found;
+  auto on_tokens = [this, label = source.provider().settings->label,
+                    is_from_terminal = request.is_from_terminal,
+                    done = std::move(done)](Result<Tokens> tokens) {
     --token_requests_in_flight_;
-    const bool has_failed = !tokens && access::is_deferred(tokens.error());
+    const bool is_deferred = !tokens && access::is_deferred(tokens.error());
+    // A wrong or expired client secret is the operator's problem, unlike other refusals.
+    const bool has_failed =
+        is_deferred || (!tokens && tokens.error().what.find(R"(_client")") != std::string::npos);
     const std::string failure = has_failed ? tokens.error().what : "";
     if (std::exchange(token_failure_, failure) != failure && has_failed)
-      node_.warn("a login to the dashboard has failed: " + failure);
-    done(has_failed ? provider_is_unreachable() : std::move(tokens));
+      node_.warn((is_from_terminal ? "a login at a terminal has failed: "
+                                   : "a login to the dashboard has failed: ") +
+                 failure);
+    token_failure_label_ = label;
+    token_failed_at_ = Clock::now();
+    done(is_deferred ? provider_is_unreachable() : std::move(tokens));
   };
-  client_->request_tokens(source.provider().settings, source.endpoints().value_or(Endpoints()).token, request,
+  client_->request_tokens(source.provider().settings, source.endpoints().value_or(Endpoints()), request,
                           lifetime_.guard(std::move(on_tokens)));
 }
 

@@ -62,6 +62,7 @@ class LoginService final : public access::Logins {
   Result<SingleSignOn> single_sign_on() const override;
   void request_tokens(const TokenRequest& request, std::function<void(Result<Tokens>)> done) override;
   access::Fingerprint file_fingerprint() const override { return fingerprint_; }
+  std::vector<std::string> labels() const override;
   std::vector<Failure> failures() const override;
 
  private:
@@ -80,6 +81,7 @@ class LoginService final : public access::Logins {
   std::unique_ptr<KeySource> source_for(Provider provider);
   void publish_trust();
   const KeySource* dashboard_source() const;
+  Result<const KeySource*> terminal_source() const;
   void start_job();
   void start_job_soon();
   void on_checked(std::vector<Verdict> verdicts, std::uint64_t generation);
@@ -117,6 +119,8 @@ class LoginService final : public access::Logins {
   std::deque<Clock::time_point> recent_token_requests_;
   // The log repeats a failure only after another outcome.
   std::string token_failure_;
+  std::string token_failure_label_;
+  Clock::time_point token_failed_at_;
   Lifetime lifetime_;
 };
 

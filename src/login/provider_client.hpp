@@ -20,11 +20,14 @@ constexpr std::chrono::seconds provider_call_within{10};
 struct Endpoints {
   std::string authorization;
   std::string token;
+  // This is empty if the provider lacks the device grant.
+  std::string device_authorization = {};
+  bool prefers_secret_in_body = false;
 };
 
 struct Fetched {
   Result<KeySet> keys;
-  // Only a provider with `dashboard` has endpoints. Their discovery can fail although `keys` names a working key set.
+  // Only a provider with `dashboard` or `terminal` has endpoints. Their discovery can fail although `keys` names a working key set.
   std::optional<Result<Endpoints>> endpoints = {};
 };
 
@@ -35,7 +38,7 @@ class ProviderClient {
   virtual ~ProviderClient() = default;
   virtual void fetch(std::shared_ptr<const Provider> provider, std::function<void(Fetched)> done) = 0;
   // See access::Logins::request_tokens().
-  virtual void request_tokens(std::shared_ptr<const Provider> provider, std::string token_endpoint,
+  virtual void request_tokens(std::shared_ptr<const Provider> provider, Endpoints endpoints,
                               access::Logins::TokenRequest request, OnTokens done) = 0;
 };
 

@@ -113,8 +113,9 @@ std::chrono::milliseconds read_leeway(const Json& value) {
   return std::chrono::duration_cast<std::chrono::milliseconds>(*leeway);
 }
 
-DashboardClient read_dashboard(const Json& entry, const std::filesystem::path& folder) {
-  demand_object(entry, "\"dashboard\"", {"client_id", "secret_file", "scope"});
+DashboardClient read_client(const std::string& field, const Json& entry,
+                            const std::filesystem::path& folder) {
+  demand_object(entry, quoted_name(field), {"client_id", "secret_file", "scope"});
   DashboardClient client{required_text(entry, "client_id"), optional_path(entry, "secret_file", folder)};
   client.scope = optional_text(entry, "scope", client.scope);
   if ((' ' + client.scope + ' ').find(" openid ") == std::string::npos)
@@ -124,8 +125,7 @@ DashboardClient read_dashboard(const Json& entry, const std::filesystem::path& f
 
 void check_consistency(const Provider& provider) {
   // The issuer is only compared, unless it is needed for discovery.
-  if (provider.needs_discovery() || provider.issuer.starts_with("http://"))
-    demand_url(provider.issuer, "issuer");
+  if (provider.needs_discovery()) demand_url(provider.issuer, "issuer");
   const bool has_key_url = !provider.keys.empty() && !provider.has_key_file();
   if (has_key_url) demand_url(provider.keys, "keys");
   if (!provider.bearer_file.empty() && !has_key_url)
@@ -133,13 +133,16 @@ void check_consistency(const Provider& provider) {
   if (provider.dashboard && std::ranges::count(provider.audience, provider.dashboard->client_id) == 0)
     throw BadEntry{
         R"("audience" must include the dashboard's "client_id", which is the audience of its ID tokens)"};
+  if (provider.terminal && std::ranges::count(provider.audience, provider.terminal->client_id) == 0)
+    throw BadEntry{
+        R"("audience" must include the "client_id" of "terminal", which is the audience of its ID tokens)"};
 }
 
 Provider read_provider(const std::string& label, const Json& entry, const std::filesystem::path& folder) {
   if (!access::is_label(label)) throw BadEntry{"a provider's label has 1 to 12 letters or digits"};
-  demand_object(
-      entry, "the entry",
-      {"issuer", "audience", "rules", "name", "leeway", "keys", "ca_file", "bearer_file", "dashboard"});
+  demand_object(entry, "the entry",
+                {"issuer", "audience", "rules", "name", "leeway", "keys", "ca_file", "bearer_file",
+                 "dashboard", "terminal", "client_id_as_audience"});
   Provider provider;
   provider.label = label;
   provider.issuer = required_text(entry, "issuer");
@@ -151,7 +154,13 @@ Provider read_provider(const std::string& label, const Json& entry, const std::f
   provider.ca_file = optional_path(entry, "ca_file", folder);
   provider.bearer_file = optional_path(entry, "bearer_file", folder);
   if (const Json* dashboard = field_of(entry, "dashboard"))
-    provider.dashboard = read_dashboard(*dashboard, folder);
+    provider.dashboard = read_client("dashboard", *dashboard, folder);
+  if (const Json* terminal = field_of(entry, "terminal"))
+    provider.terminal = read_client("terminal", *terminal, folder);
+  if (const Json* choice = field_of(entry, "client_id_as_audience")) {
+    if (!choice->is_boolean()) throw BadEntry{R"("client_id_as_audience" must be true or false)"};
+    provider.takes_client_id_as_audience = choice->get<bool>();
+  }
   const Json* rules = field_of(entry, "rules");
   if (rules == nullptr || !rules->is_array()) throw BadEntry{R"("rules" must be a list)"};
   for (std::size_t i = 0; i < rules->size(); ++i) {
@@ -170,6 +179,8 @@ void check_against_others(const Provider& provider, const std::vector<Provider>&
     if (other.issuer == provider.issuer) throw BadEntry{"it has the same issuer as " + other.label};
     if (other.dashboard && provider.dashboard)
       throw BadEntry{"only one provider can have \"dashboard\", and " + other.label + " has it"};
+    if (other.terminal && provider.terminal)
+      throw BadEntry{"only one provider can have \"terminal\", and " + other.label + " has it"};
   }
 }
 
@@ -178,7 +189,8 @@ void check_against_others(const Provider& provider, const std::vector<Provider>&
 Result<void> check_named_files(const Provider& provider) {
   for (const std::string& path :
        {provider.has_key_file() ? provider.keys : "", provider.ca_file, provider.bearer_file,
-        provider.dashboard ? provider.dashboard->secret_file : ""}) {
+        provider.dashboard ? provider.dashboard->secret_file : "",
+        provider.terminal ? provider.terminal->secret_file : ""}) {
     if (path.empty() || ::access(path.c_str(), R_OK) == 0) continue;
     const std::error_code why(errno, std::generic_category());
     return failure(why, "names the file " + path + ", which cannot be read: " + why.message());

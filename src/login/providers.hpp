@@ -56,12 +56,16 @@ struct Provider {
   std::string keys;
   std::string ca_file;
   std::string bearer_file;
+  // A JWT without `aud` is accepted if its `client_id` is in `audience`.
+  bool takes_client_id_as_audience = false;
   std::optional<DashboardClient> dashboard;
+  // bellwetherctl login uses this client.
+  std::optional<DashboardClient> terminal;
   // The order of the rules has no effect.
   std::set<Rule> rules;
 
   bool has_key_file() const { return !keys.empty() && keys.find("://") == std::string::npos; }
-  bool needs_discovery() const { return keys.empty() || dashboard.has_value(); }
+  bool needs_discovery() const { return keys.empty() || dashboard || terminal; }
   // Returns whether this entry differs from the former one at most by added rules, so that it takes nothing away (LI9).
   bool extends(const Provider& former) const;
 

@@ -328,7 +328,10 @@ void Dispatcher::take(const Asker& asker, const SnapshotRequest&) {
 }
 
 void Dispatcher::take(const Asker& asker, const LeaderRequest&) { answer(asker, service_.leader()); }
-void Dispatcher::take(const Asker& asker, const StatusRequest&) { answer(asker, service_.status()); }
+void Dispatcher::take(const Asker& asker, const StatusRequest&) {
+  const auto& grant = asker.connection->standing().grant;
+  answer(asker, service::status_for(grant ? &*grant : nullptr, service_.status()));
+}
 void Dispatcher::take(const Asker& asker, const MembersRequest&) { answer(asker, service_.members()); }
 
 void Dispatcher::take(const Asker& asker, const ArticlePacket& packet) {

@@ -128,8 +128,9 @@ void SetupWatch::add_to(service::Vitals& vitals) {
     shown.shared_flags.push_back("logins=" + logins_in_words(member.logins));
   }
   if (const auto logins = keyring_ ? keyring_->logins() : nullptr) {
-    for (auto& [label, text] : logins->failures())
-      vitals.login_failures.push_back({std::move(label), std::move(text)});
+    for (auto& [label, text, refuses_logins] : logins->failures())
+      vitals.login_failures.push_back(
+          {.subject = std::move(label), .text = std::move(text), .is_immediate = refuses_logins});
   }
   // The files may be on the stalled disk, where a read would block this thread.
   if (!vitals.is_disk_stalled)

@@ -47,6 +47,8 @@ struct Vitals {
     std::string subject;
     std::string text;
     bool is_critical = false;
+    // Clients are refused already, so the report does not wait.
+    bool is_immediate = false;
   };
 
   std::map<NodeId, Member> members;

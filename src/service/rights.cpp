@@ -107,7 +107,8 @@ std::optional<ErrorAnswer> refuse_for(const Grant* grant, const Variant& wanted)
   const auto right = grant == nullptr ? std::nullopt : std::visit(Missing{*grant}, wanted);
   if (!right) return std::nullopt;
   return denial("the token of " + grant->name() + " lacks " + *right,
-                "make a token with that permission, under another name");
+                grant->is_login() ? "a rule in the file of --logins can allow it"
+                                  : "make a token with that permission, under another name");
 }
 
 // The response to an append that depends on a lock reveals who holds the key.
@@ -321,6 +322,13 @@ std::vector<PartitionId> partitions_read_by(const state::ConsumerGroup* group) {
   if (group == nullptr) return partitions;
   group->visit_places([&](const state::CommittedOffset& committed) { partitions.push_back(committed.part); });
   return partitions;
+}
+
+Packet status_for(const Grant* grant, Packet status) {
+  auto* answer = std::get_if<StatusAnswer>(&status);
+  if (answer != nullptr && (grant == nullptr || grant->has(Right::operate)))
+    answer->refused.swap(answer->refused_in_detail);
+  return status;
 }
 
 bool may_see_key(const GrantPtr& grant, std::string_view key) { return !grant || grant->may_get(key); }

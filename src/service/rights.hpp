@@ -40,6 +40,8 @@ using Need = std::variant<access::Right, Deed, OfTopic, const KeyRange*, const c
 
 // These functions return the reason why the grant is not enough, or nullopt if it is.
 std::optional<ErrorAnswer> refuse(const GrantPtr& grant, const Need& need);
+// Adds what only operators may see to a StatusAnswer. A null grant allows everything.
+Packet status_for(const access::Grant* grant, Packet status);
 // refuse_use() checks the sessions that the command uses.
 std::optional<ErrorAnswer> refuse_command(const GrantPtr& grant, const command::Command& command);
 std::optional<ErrorAnswer> refuse_append(const GrantPtr& grant, const AppendRequest& append);

@@ -56,6 +56,7 @@ class Service {
     std::string last_day;  // UTC, as 2027-06-30; empty: it has no end
     std::string rights;    // as Grant::rights()
     bool is_revoked = false;
+    std::string email = {};
   };
 
   using OnAnswered = std::function<void(const Packet&)>;  // what was asked for, or an ErrorAnswer

@@ -64,7 +64,8 @@ Result<std::string_view> token_in_file(std::string_view text) {
   if (token.find("eyJ") != std::string_view::npos && !token.starts_with("-----"))
     return bad_content(
         "holds other text around a JWT: write only the JWT, such as the value of access_token");
-  return bad_content("holds no valid token: create one with bellwetherctl token");
+  return bad_content(
+      "holds no valid token: create one with bellwetherctl token. The text is not a JWT either");
 }
 
 Result<std::vector<access::Mark>> authorities_in_file(std::string_view text) {

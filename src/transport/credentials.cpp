@@ -123,7 +123,10 @@ bool Credentials::recognise(TlsSession& session, X509_STORE_CTX& chain) const {
     session.problem =
         "it belongs to another cluster, or this one has got a new secret: its secret has the mark " +
         access::to_string(*mark) + ", and the one here " + known;
-    if (has_jwt()) session.problem += "; bellwetherctl authority prints the cluster's present CA certificate";
+    if (has_jwt())
+      session.problem +=
+          "; bellwetherctl authority prints the cluster's present CA certificate, with which bellwetherctl "
+          "login has to be repeated, too";
     return false;
   }
   session.problem = "it shows no certificate of a Bellwether node";
@@ -163,9 +166,10 @@ bool Credentials::finds_no_tls(const TlsSession& session) {
 std::string Credentials::why_not(const TlsSession& session) const {
   if (finds_no_tls(session)) {
     return std::string("it speaks no TLS, because it was started without --secret; ") +
-           (keyring_ == nullptr ? "leave the token or secret out here, or start the node with --secret"
-                                : "while a cluster is being secured, start the nodes that have the secret "
-                                  "with --secret FILE --allow-open, until all have it");
+           (has_jwt() ? "leave the token out here, run bellwetherctl logout, or start the node with --secret"
+            : keyring_ == nullptr ? "leave the token or secret out here, or start the node with --secret"
+                                  : "while a cluster is being secured, start the nodes that have the secret "
+                                    "with --secret FILE --allow-open, until all have it");
   }
   return session.problem.empty() ? "it closed the connection during the TLS handshake" : session.problem;
 }

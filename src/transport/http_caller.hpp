@@ -1,5 +1,5 @@
 // transport/http_caller.hpp: calls another server by HTTP/1.1, with or without TLS, and keeps the connection for the
-// next call. It follows no redirect and uses no proxy.
+// next call. It follows no redirect.
 // Errors:  a clause about the server that begins with "it" or "TLS". The code is timed_out if the server was silent.
 // Threads: the one that runs the executor. One call is in flight at a time.
 #pragma once
@@ -12,6 +12,7 @@
 #include "base/result.hpp"
 #include "transport/dial.hpp"
 #include "transport/http_response.hpp"
+#include "transport/proxy.hpp"
 #include "transport/stream.hpp"
 #include "transport/tls_settings.hpp"
 #include "transport/url.hpp"
@@ -20,6 +21,10 @@ namespace bellwether::transport {
 
 class HttpCaller {
  public:
+  // A firewall may drop packets silently, so two routes first get only these times.
+  static constexpr std::chrono::milliseconds first_route_within{2'000};
+  static constexpr std::chrono::milliseconds second_route_within{4'000};
+
   struct Request {
     std::string method;
     std::string target;
@@ -37,6 +42,12 @@ class HttpCaller {
 
   // The server's certificate has to come from an authority in this file, instead of one that the system trusts.
   void trust_only(std::string ca_file) { ca_file_ = std::move(ca_file); }
+  // The caller uses the environment's proxy if it cannot connect directly (LI16).
+  void allow_proxy() { proxy_ = proxy_for(server_); }
+  // Returns how much longer a call may take because of a proxy that does not work.
+  std::chrono::milliseconds detour_max() const {
+    return proxy_ && *proxy_ ? first_route_within + second_route_within : std::chrono::milliseconds(0);
+  }
 
   // Returns what has arrived, which may be incomplete or malformed. If a kept connection turns out to be closed, the
   // request is sent again, so it has to be idempotent.
@@ -47,6 +58,10 @@ class HttpCaller {
 
  private:
   asio::awaitable<Result<void>> connect();
+  asio::awaitable<Result<void>> connect_by(const Proxy* proxy, std::chrono::milliseconds within);
+  asio::awaitable<Result<void>> open_tunnel(const Proxy* proxy);
+  asio::awaitable<Result<void>> start_tls();
+  void end_attempt();
   asio::awaitable<void> send(const Request* request);
   asio::awaitable<HttpResponseParser> exchange(const Request* request);
   void expect_progress(std::chrono::milliseconds within);
@@ -58,7 +73,12 @@ class HttpCaller {
   Stream stream_;
   std::optional<Dial> dial_;
   std::optional<Deadline> deadline_;
+  Result<std::optional<Proxy>> proxy_;
+  // Requests without TLS go to this proxy itself, because most proxies tunnel only to port 443.
+  const Proxy* forwarder_ = nullptr;
   bool is_late_ = false;
+  // The owner has called time_out(), so no other route is tried.
+  bool is_abandoned_ = false;
 };
 
 }  // namespace bellwether::transport

@@ -36,7 +36,7 @@ std::vector<RecentLogins::Principal> RecentLogins::all(Clock::time_point now) co
 bool RecentLogins::refuse(const std::string& client, const access::MissingCredential& lacks,
                           Clock::time_point now) {
   std::erase_if(refused_, [now](const auto& known) { return now - known.second.last > kept; });
-  const RefusedClient key{client, lacks.name};
+  const RefusedClient key{client, lacks.name, lacks.login};
   const bool displaces = refused_.size() >= refused_max && !refused_.contains(key);
   if (displaces)
     refused_.erase(
@@ -47,15 +47,17 @@ bool RecentLogins::refuse(const std::string& client, const access::MissingCreden
   return ++refusals.count == 1 && !displaces;
 }
 
-std::vector<std::string> RecentLogins::refused(Clock::time_point now) const {
+std::vector<std::string> RecentLogins::refused(Clock::time_point now, bool with_failed_checks) const {
   std::vector<std::string> texts;
   for (const auto& [key, refusals] : refused_) {
     const auto ago = std::chrono::duration_cast<std::chrono::seconds>(now - refusals.last);
     const std::string times =
         refusals.count == 1 ? "once, " : std::to_string(refusals.count) + " times, last ";
+    const auto& [client, credential, login] = key;
     if (ago <= kept)
-      texts.push_back(key.first + " without " + refusals.reason + ": " + times + std::to_string(ago.count()) +
-                      " s ago");
+      texts.push_back(client + " without " +
+                      (with_failed_checks ? refusals.reason : std::string(credential)) + ": " + times +
+                      std::to_string(ago.count()) + " s ago");
   }
   return texts;
 }

@@ -11,6 +11,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -33,11 +34,12 @@ class RecentLogins {
     std::string name;                      // of the program, or an address
     std::optional<std::uint64_t> ends_ms;  // when its token does
     std::string rights = {};               // as Grant::rights()
+    std::string email = {};
 
     // A login has its key's fingerprint as `secret`. It has no end, or each refresh would be another principal (LI11).
     static Principal of(const access::Grant& grant) {
-      return {grant.signer(), grant.name(), grant.is_login() ? std::nullopt : grant.ends_ms(),
-              grant.rights()};
+      return {grant.signer(), grant.name(), grant.is_login() ? std::nullopt : grant.ends_ms(), grant.rights(),
+              grant.email()};
     }
     bool is_login() const { return secret && access::is_login_name(name); }
     auto operator<=>(const Principal&) const = default;
@@ -50,8 +52,8 @@ class RecentLogins {
   // Counts a refusal of the client that the text describes. Returns true if the client is new and has displaced
   // no other, so at most refused_max times an hour.
   bool refuse(const std::string& client, const access::MissingCredential& lacks, Clock::time_point now);
-  // Describes each client that was refused within the last hour.
-  std::vector<std::string> refused(Clock::time_point now) const;
+  // Describes each client that was refused within the last hour. A failed check may name a person and their groups.
+  std::vector<std::string> refused(Clock::time_point now, bool with_failed_checks = true) const;
 
  private:
   struct Stay {
@@ -65,9 +67,9 @@ class RecentLogins {
     Clock::time_point last;
     std::string reason;
   };
-  // The key is the client and the credential that it lacks. Only the latest failed check is kept, or a few invented
+  // The key is the client, the credential that it lacks, and its login. Only the latest failed check is kept, or a few invented
   // JWTs would displace all other clients.
-  using RefusedClient = std::pair<std::string, std::string_view>;
+  using RefusedClient = std::tuple<std::string, std::string_view, std::string>;
   std::map<RefusedClient, Refusals> refused_;
 };
 

@@ -68,7 +68,8 @@ class Issuer:
 
     def discovery(self, _):
         return 200, {"issuer": self.url, "jwks_uri": f"{self.url}/keys",
-                     "authorization_endpoint": f"{self.url}/authorize", "token_endpoint": f"{self.url}/token"}
+                     "authorization_endpoint": f"{self.url}/authorize", "token_endpoint": f"{self.url}/token",
+                     "device_authorization_endpoint": f"{self.url}/device"}
 
     def jwt(self, subject, *groups, seconds=600, key=None, **claims):
         """Returns a JWT of the newest key, whose client is named sso:SUBJECT."""

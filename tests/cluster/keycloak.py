@@ -40,7 +40,7 @@ def archive() -> pathlib.Path:
 
 
 @contextlib.contextmanager
-def running() -> Iterator[Keycloak]:
+def running(*flags: str) -> Iterator[Keycloak]:
     """Runs a Keycloak that has only its master realm. It rewrites its own files, so each run unpacks a copy."""
     with tempfile.TemporaryDirectory(prefix="bellwether-keycloak-") as folder:
         subprocess.run(["tar", "-xzf", archive(), "--strip-components=1", "-C", folder], check=True)
@@ -51,7 +51,7 @@ def running() -> Iterator[Keycloak]:
         # A local cache looks for no other Keycloak. Without health checks and metrics, there is no management port.
         with open(log, "wb") as output:
             server = processes.start([keycloak.programs / "kc.sh", "start-dev", "--http-host=127.0.0.1",
-                                      f"--http-port={port}", "--cache=local", "--db=dev-mem"],
+                                      f"--http-port={port}", "--cache=local", "--db=dev-mem", *flags],
                                      env=environment, stdin=subprocess.DEVNULL, stdout=output, stderr=output)
 
         def serves() -> bool:

@@ -139,11 +139,17 @@ class LoginsByHttp(SharedClusterTest):
         query, watch, events = waiting
         response = query.getresponse()
         self.assertEqual((403, f"Permission denied: {reason}\n"), (response.status, response.read().decode()))
+        self.expect_end_of_streams(watch, events, reason)
+
+    def expect_end_of_streams(self, watch: Any, events: Any, reason: str) -> None:
         self.assertIn(b"invalid auth token", watch.read())
         self.assertIn(reason.encode(), events.read())
 
     def test_waiting_requests_stop_at_the_end_of_their_jwt(self) -> None:
-        self.expect_end(self.wait_with(self.issuer.jwt("ada", "billing", seconds=3)), "the JWT of sso:ada has expired")
+        query, *streams = self.wait_with(self.issuer.jwt("ada", "billing", seconds=5))
+        # A blocking query returns just before, since its client would take the end for an error.
+        self.assertTrue(query.getresponse().getheader("X-Consul-Index"))
+        self.expect_end_of_streams(*streams, "the JWT of sso:ada has expired")
 
     def test_waiting_requests_stop_when_their_rule_changes(self) -> None:
         waiting = self.wait_with(self.issuer.jwt("ada", "billing"))

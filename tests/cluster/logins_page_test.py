@@ -19,14 +19,14 @@ from outgrowing_test import PageTest, needs
 
 PAGE = "docs/logins.md"
 TEXT = (TOP / PAGE).read_text()
-REALM, NODE, JAVA, LIBRDKAFKA, PROGRAMS, REVOKE = steps_of(PAGE)
+REALM, NODE, TERMINAL, JAVA, LIBRDKAFKA, PROGRAMS, REVOKE = steps_of(PAGE)
 POD_VOLUME = "/var/run/secrets/bellwether"
 NODE_VOLUME = "/var/run/secrets/kubernetes.io/serviceaccount"
 TOKEN_IN_USE = 'import("./dashboard/session.js").then((session) => session.currentToken())'
 
 
 def block(language: str) -> str:
-    [text] = re.findall(rf"^```{language}\n(.+?)^```", TEXT, re.M | re.S)
+    *_, text = re.findall(rf"^```{language}\n(.+?)^```", TEXT, re.M | re.S)
     return str(text)
 
 
@@ -53,7 +53,7 @@ class LoginsPage(unittest.TestCase):
     def test_the_fields_are_those_that_a_node_reads(self) -> None:
         source = (TOP / "src/login/providers.cpp").read_text()
         entry, dashboard = (re.findall(r'"(\w+)"', re.findall(rf"{what},\s+{{(.+?)}}", source, re.S)[0])
-                            for what in ('"the entry"', r'"\\"dashboard\\""'))
+                            for what in ('"the entry"', r"quoted_name\(field\)"))
         entry.remove("dashboard")
         self.assertCountEqual([*entry, *(f"dashboard.{name}" for name in dashboard)], quoted_in_table("The file"))
 
@@ -81,22 +81,27 @@ class WithKafkaClients(PageTest):
         self.assertNotEqual(0, status)
 
 
-@with_apache_kafka
-@needs("kcat", "jq", "micromamba")
-@unittest.skipUnless(browser.find(), "no Chromium is installed (Debian: chromium)")
-class LoginsByKeycloak(WithKafkaClients):
-    """One test follows the whole page, because Keycloak takes long to start."""
-
-    def prepare_reader(self) -> None:
-        server = self.enterContext(keycloak.running())
+class WithKeycloak(WithKafkaClients):
+    def prepare_realm(self, *flags: str) -> None:
+        server = self.enterContext(keycloak.running(*flags))
         self.open_shell(KEYCLOAK=server.url, TMPDIR=self.cluster.directory)
-        self.add_console_producer()
         # Java takes the home directory, where kcadm.sh keeps its login, from the user database.
         options = shlex.quote(f"{keycloak.JAVA_OPTIONS} -Duser.home={self.folder}")
         self.add_script("kcadm.sh", f"KC_OPTS={options} exec {server.programs}/kcadm.sh")
-        self.add_script("kcat", f"LD_PRELOAD={conda_forge.library('librdkafka.so.1')} exec {shutil.which('kcat')}")
         self.sh(f"kcadm.sh config credentials --server $KEYCLOAK --realm master --user {keycloak.ADMIN} "
                 f"--password {keycloak.ADMIN} && kcadm.sh create realms -s realm=acme -s enabled=true")
+
+
+@with_apache_kafka
+@needs("kcat", "jq", "micromamba")
+@unittest.skipUnless(browser.find(), "no Chromium is installed (Debian: chromium)")
+class LoginsByKeycloak(WithKeycloak):
+    """One test follows the whole page, because Keycloak takes long to start."""
+
+    def prepare_reader(self) -> None:
+        self.prepare_realm()
+        self.add_console_producer()
+        self.add_script("kcat", f"LD_PRELOAD={conda_forge.library('librdkafka.so.1')} exec {shutil.which('kcat')}")
 
     def log_in_to_the_dashboard(self, address: str) -> browser.Page:
         chromium = browser.Browser(self.cluster.directory)
@@ -108,7 +113,7 @@ class LoginsByKeycloak(WithKafkaClients):
         page.fill(username="demo", password=self.sh("echo $PASSWORD").strip())
         page.use("control.name === 'login'", "control.click()")
         until(lambda: "from librdkafka" in page.text("#messages"), "the dashboard shows the topic")
-        self.assertEqual(("sso:demo", f"{address}#/topics/orders"),
+        self.assertEqual(("sso:demo <demo@example.com (not verified)>", f"{address}#/topics/orders"),
                          (page.text("#account-name"), page.value("location.href")))
         return page
 

@@ -127,7 +127,14 @@ void Reading::wait(const std::vector<KeyRange>& ranges) {
   };
   // Each look checks the permission. The range of an empty prefix may be wider than what the client may read.
   for (const KeyRange& range : ranges) watches_.push_back(service_.store()->watch(range, nullptr, changed));
-  set_timer(std::chrono::steady_clock::now() + with_random_part(manner_.wait));
+  // The connection closes when a JWT expires, which clients take for an error. So the query returns just before.
+  std::chrono::nanoseconds longest = with_random_part(manner_.wait);
+  if (grant_ && grant_->is_login()) {
+    const auto left =
+        service::time_until_expiry(grant_->ends_ms().value_or(0)) - std::chrono::milliseconds(500);
+    if (left.count() > 0) longest = std::min<std::chrono::nanoseconds>(longest, left);
+  }
+  set_timer(std::chrono::steady_clock::now() + longest);
 }
 
 void Reading::set_timer(std::chrono::steady_clock::time_point end) {

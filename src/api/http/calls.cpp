@@ -37,12 +37,18 @@ constexpr const char* plain_text = "text/plain; charset=utf-8";
 Response json_response(std::string text) { return {200, "application/json", std::move(text), {}}; }
 
 Response health(const Target&, Service&) { return {200, plain_text, "ok\n", {}}; }
-Response status(const Target&, Service& service) { return response_of(service.status()); }
 Response members(const Target&, Service& service) { return response_of(service.members()); }
 Response leader(const Target&, Service& service) { return response_of(service.leader()); }
 Response elections(const Target&, Service& service) { return json_response(json_of(service.elections())); }
-Response tokens(const Target&, Service& service) { return json_response(json_of(service.tokens())); }
 Response description(const Target&, Service&) { return json_response(std::string(openapi())); }
+
+asio::awaitable<Response> status(Request request, Manner& /*manner*/, Exchange& exchange) {
+  co_return response_of(service::status_for(request.grant.get(), exchange.service().status()));
+}
+
+asio::awaitable<Response> tokens(Request /*request*/, Manner& /*manner*/, Exchange& exchange) {
+  co_return json_response(json_of(exchange.service().tokens(), exchange.keyring().get()));
+}
 
 asio::awaitable<Response> own_token(Request request, Manner& /*manner*/, Exchange& /*exchange*/) {
   co_return json_response(permissions_json(request.grant));

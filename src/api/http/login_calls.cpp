@@ -1,5 +1,6 @@
 #include "api/http/login_calls.hpp"
 
+#include <algorithm>
 #include <nlohmann/json.hpp>
 #include <string>
 #include <utility>
@@ -34,26 +35,63 @@ Response login_failure(const Error& error) {
 }
 
 // A node with --allow-open serves other calls without TLS, so these two have to check it themselves.
-Result<Logins::SingleSignOn> offer_for(const Request& request, const Exchange& exchange) {
-  const auto logins = exchange.keyring() ? exchange.keyring()->logins() : nullptr;
+Result<std::shared_ptr<Logins>> logins_for(const Request& request, const Exchange& exchange) {
+  auto logins = exchange.keyring() ? exchange.keyring()->logins() : nullptr;
   if (!logins) return failure(std::errc::no_such_file_or_directory, "this node was started without --logins");
   if (!request.is_by_tls) return failure(std::errc::permission_denied, "a login requires TLS; use https");
-  return logins->single_sign_on();
+  return logins;
 }
 
 tl::expected<Logins::TokenRequest, Refusal> read_token_request(std::string_view body) {
   constexpr std::string_view hint = "send code, code_verifier and redirect_uri, or only refresh_token";
-  const auto object =
-      parse_object(body, {{"code"}, {"code_verifier"}, {"redirect_uri"}, {"refresh_token"}}, hint);
+  const auto object = parse_object(body,
+                                   {{"code"},
+                                    {"code_verifier"},
+                                    {"redirect_uri"},
+                                    {"refresh_token"},
+                                    {"client"},
+                                    {"code_challenge"},
+                                    {"device_code"}},
+                                   hint);
   if (!object) return tl::unexpected(object.error());
   for (const auto& [name, value] : object->get_ref<const nlohmann::json::object_t&>()) {
     if (!value.is_string() || value.get_ref<const std::string&>().empty())
       return not_understood('"' + name + "\" is empty or not a string", hint);
   }
-  if (object->size() != (object->contains("refresh_token") ? 1 : 3))
+  const auto has_only = [&object](std::initializer_list<const char*> names) {
+    return object->size() == names.size() &&
+           std::ranges::all_of(names, [&](const char* name) { return object->contains(name); });
+  };
+  const bool is_from_terminal =
+      object->value("client", "") == "terminal" &&
+      (has_only({"client", "code_challenge"}) || has_only({"client", "device_code", "code_verifier"}) ||
+       has_only({"client", "refresh_token"}));
+  if (!is_from_terminal && !has_only({"code", "code_verifier", "redirect_uri"}) &&
+      !has_only({"refresh_token"}))
     return not_understood("the body has the wrong set of fields", hint);
-  return Logins::TokenRequest{object->value("code", ""), object->value("code_verifier", ""),
-                              object->value("redirect_uri", ""), object->value("refresh_token", "")};
+  return Logins::TokenRequest{object->value("code", ""),
+                              object->value("code_verifier", ""),
+                              object->value("redirect_uri", ""),
+                              object->value("refresh_token", ""),
+                              is_from_terminal,
+                              object->value("code_challenge", ""),
+                              object->value("device_code", "")};
+}
+
+Response progress_of_login(const Logins::Tokens& tokens) {
+  nlohmann::ordered_json object;
+  if (const auto& device = tokens.device) {
+    object["device_code"] = device->device_code;
+    object["user_code"] = device->user_code;
+    object["verification_uri"] = device->verification_uri;
+    if (!device->verification_uri_complete.empty())
+      object["verification_uri_complete"] = device->verification_uri_complete;
+    object["expires_in"] = device->expires_in;
+    object["interval"] = device->interval;
+  } else {
+    object["pending"] = tokens.pending;
+  }
+  return login_response(object);
 }
 
 asio::awaitable<Result<Logins::Tokens>> await_tokens(Exchange& exchange, Logins::TokenRequest wanted) {
@@ -66,7 +104,8 @@ asio::awaitable<Result<Logins::Tokens>> await_tokens(Exchange& exchange, Logins:
 }  // namespace
 
 asio::awaitable<Response> describe_login(Request request, Manner& /*manner*/, Exchange& exchange) {
-  const auto offer = offer_for(request, exchange);
+  const auto offer =
+      logins_for(request, exchange).and_then([](const auto& logins) { return logins->single_sign_on(); });
   if (!offer) co_return login_failure(offer.error());
   nlohmann::ordered_json object;
   object["label"] = offer->label;
@@ -81,12 +120,22 @@ asio::awaitable<Response> describe_login(Request request, Manner& /*manner*/, Ex
 asio::awaitable<Response> relay_login(Request request, Manner& manner, Exchange& exchange) {
   // The length of a compressed response could tell an eavesdropper something about the tokens in it.
   manner.gzip = false;
-  if (const auto offer = offer_for(request, exchange); !offer) co_return login_failure(offer.error());
+  const auto logins = logins_for(request, exchange);
+  if (!logins) co_return login_failure(logins.error());
   auto wanted = read_token_request(request.body());
+  if (const auto offer = (*logins)->single_sign_on(); !offer && !(wanted && wanted->is_from_terminal))
+    co_return login_failure(offer.error());
   if (!wanted) co_return uncached(response_of(wanted.error()));
+  const bool is_from_terminal = wanted->is_from_terminal;
+  const bool is_refresh = !wanted->refresh_token.empty();
   const Result<Logins::Tokens> tokens = co_await await_tokens(exchange, *std::move(wanted));
   if (!tokens) co_return login_failure(tokens.error());
+  if (tokens->device || !tokens->pending.empty()) co_return progress_of_login(*tokens);
   const access::Authenticated grant = co_await await_grant(exchange, tokens->id_token);
+  // The provider has used up the former refresh token, so the terminal needs the new one for its retry.
+  if (!grant && access::is_deferred(grant.error()) && is_from_terminal && is_refresh &&
+      !tokens->refresh_token.empty())
+    co_return login_response({{"refresh_token", tokens->refresh_token}});
   if (!grant) {
     Response response = login_failure(grant.error());
     if (!access::is_deferred(grant.error()))
@@ -95,6 +144,7 @@ asio::awaitable<Response> relay_login(Request request, Manner& manner, Exchange&
   }
   nlohmann::ordered_json object;
   object["id_token"] = tokens->id_token;
+  if (is_from_terminal) object["name"] = (*grant)->name();
   if (!tokens->refresh_token.empty()) object["refresh_token"] = tokens->refresh_token;
   co_return login_response(object);
 }

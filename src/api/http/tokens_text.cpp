@@ -1,11 +1,14 @@
 #include "api/http/tokens_text.hpp"
 
 #include <nlohmann/json.hpp>
+#include <set>
 #include <utility>
+
+#include "access/logins.hpp"
 
 namespace bellwether::http {
 
-std::string json_of(const std::vector<service::Service::TokenInUse>& tokens) {
+std::string json_of(const std::vector<service::Service::TokenInUse>& tokens, const access::Keyring* keyring) {
   using nlohmann::ordered_json;
   ordered_json list = ordered_json::array();
   for (const auto& token : tokens) {
@@ -13,9 +16,19 @@ std::string json_of(const std::vector<service::Service::TokenInUse>& tokens) {
         {"name", token.name}, {"secret", token.secret}, {"last_day", nullptr}, {"rights", token.rights}};
     if (!token.last_day.empty()) object["last_day"] = token.last_day;
     if (token.is_revoked) object["revoked"] = true;
+    if (!token.email.empty()) object["email"] = token.email;
     list.push_back(std::move(object));
   }
-  return ordered_json{{"tokens", std::move(list)}}.dump() + "\n";
+  ordered_json all{{"tokens", std::move(list)}};
+  if (keyring != nullptr && keyring->logins()) all["providers"] = keyring->logins()->labels();
+  if (keyring != nullptr && keyring->knows_revoked() && !keyring->revoked()->empty()) {
+    // During a rotation, a name is revoked under each secret.
+    std::set<std::string_view> names;
+    for (const std::string_view bearer : *keyring->revoked())
+      names.insert(bearer.substr(bearer.find(' ') + 1));
+    all["revoked"] = names;
+  }
+  return all.dump(-1, ' ', false, ordered_json::error_handler_t::replace) + "\n";
 }
 
 std::string permissions_json(const service::GrantPtr& grant) {
@@ -23,6 +36,7 @@ std::string permissions_json(const service::GrantPtr& grant) {
   using nlohmann::ordered_json;
   const access::Grant allowed = grant ? *grant : access::Grant::read("anybody all").value();
   ordered_json object = {{"name", grant ? ordered_json(grant->name()) : ordered_json()}};
+  if (!allowed.email().empty()) object["email"] = allowed.email();
   for (const Right right : {Right::read, Right::append, Right::manage})
     object[std::string(to_string(right))] = allowed.topics(right);
   object["get"] = allowed.readable_keys();

@@ -5,11 +5,12 @@
 #include <string>
 #include <vector>
 
+#include "access/keyring.hpp"
 #include "service/service.hpp"
 
 namespace bellwether::http {
 
-std::string json_of(const std::vector<service::Service::TokenInUse>& tokens);  // one line
+std::string json_of(const std::vector<service::Service::TokenInUse>& tokens, const access::Keyring* keyring);
 // Returns what the grant allows. A null grant allows everything.
 std::string permissions_json(const service::GrantPtr& grant);
 

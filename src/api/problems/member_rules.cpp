@@ -8,6 +8,14 @@
 namespace bellwether::problems {
 namespace {
 
+// A node's log and status say "node 1", and the list of problems says "member 1".
+std::string with_word_member(std::string text) {
+  constexpr std::string_view node = " node ";
+  for (std::size_t at = 0; (at = text.find(node, at)) != std::string::npos;)
+    text.replace(at, node.size(), " member ");
+  return text;
+}
+
 using MemberVitals = service::Vitals::Member;
 
 constexpr const char* firewall_advice =
@@ -38,7 +46,7 @@ void check_commits(NodeId self, const service::Vitals& vitals, Report& report) {
 void check_leader(const StatusAnswer& status, const service::Vitals& vitals, Report& report) {
   if (status.leader) return;
   const std::string summary =
-      "member " + id_of(status.id) + " has no leader, so writes fail: " + status.no_leader;
+      "member " + id_of(status.id) + " has no leader, so writes fail: " + with_word_member(status.no_leader);
   if (vitals.is_blocked) return report.add({Kind::no_leader, true, summary, firewall_advice, "", status.id});
   const bool lacks_majority = status.no_leader.starts_with("no majority");
   report.add({.kind = Kind::no_leader,
@@ -153,15 +161,16 @@ void check_lag(const MemberFacts& facts, const MemberStatus& member, std::chrono
   if (!report.has_lasted(age, behind_after)) return;
   // The leader cannot tell whether its own link or the member's is full, so the report blames neither.
   if (!is_behind(facts, member) && !holds_producers_back(facts, member.id)) {
-    report.add({.kind = Kind::member_behind,
-                .summary = "commits have waited for the network between the leader and " + name_of(member) +
-                           " for " + age_in_words(age) + ", so the leader slows consumers down",
-                .advice =
-                    "Usually the leader's link is full. Use a faster link, or let consumers read from "
-                    "followers with --rack. Compare the traffic on both machines with their links' speed:",
-                .command = "sar -n DEV 1 5",
-                .member = member.id,
-                .age = age});
+    report.add(
+        {.kind = Kind::member_behind,
+         .summary = "commits have waited for the network between the leader and " + name_of(member) +
+                    " for " + age_in_words(age) + ", so the leader slows consumers down",
+         .advice =
+             "Usually the leader's link is full. Use a faster link, or Kafka clients that can read from "
+             "followers. Compare the traffic on both machines with their links' speed:",
+         .command = "sar -n DEV 1 5",
+         .member = member.id,
+         .age = age});
     return;
   }
   std::string effects = holds_producers_back(facts, member.id) ? ", so the leader slows producers down" : "";
@@ -244,7 +253,7 @@ void check_own(NodeId self, const service::Vitals& vitals, Report& report) {
 void check_login(NodeId self, const service::Vitals::Notice& failure, std::chrono::milliseconds age,
                  Report& report) {
   const bool is_of_file = failure.subject.empty();
-  if (!is_of_file && !report.has_lasted(age, login_failing_after)) return;
+  if (!is_of_file && !failure.is_immediate && !report.has_lasted(age, login_failing_after)) return;
   report.add({.kind = Kind::login_failing,
               .summary = "at member " + id_of(self) + ", " +
                          (is_of_file ? "the file of --logins cannot be used: " : "") + failure.text,

@@ -87,7 +87,8 @@ settings::Command define_authority(Options& options) {
 }
 
 settings::Command define_tokens(Options& options) {
-  auto tokens = talking(Command::tokens, "list the tokens used within the last hour", options);
+  auto tokens =
+      talking(Command::tokens, "list the tokens used within the last hour, and revoked names", options);
   tokens.flags.push_back(
       {.names = "FILE",
        .help = "show the permissions of the token in this file, or the claims of a JWT, offline",
@@ -107,6 +108,24 @@ settings::Command define_revoke(Options& options) {
                           .reader = settings::into_switch(options.undoes)});
   revoke.flags.push_back(yes_flag(options, "do not ask"));
   return revoke;
+}
+
+settings::Command define_login(Options& options) {
+  return {.name = name_of(Command::login),
+          .what = "log in at the cluster's identity provider, for later commands",
+          .flags = {settings::members_flag(options.members, "any member; may be given several times"),
+                    {.names = "--ca",
+                     .value = "FILE",
+                     .help = "the cluster's CA certificate, which bellwetherctl authority prints",
+                     .reader = settings::into_path(options.ca_file),
+                     .has_variable = true},
+                    timeout_flag(options)}};
+}
+
+settings::Command define_logout(Options& options) {
+  return {.name = name_of(Command::logout),
+          .what = "delete the saved login for a cluster",
+          .flags = {settings::members_flag(options.members, "any member")}};
 }
 
 settings::Command define_proxy(Options& options) {

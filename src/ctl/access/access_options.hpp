@@ -12,6 +12,8 @@ settings::Command define_certificate(Options& options);
 settings::Command define_authority(Options& options);
 settings::Command define_tokens(Options& options);
 settings::Command define_revoke(Options& options);
+settings::Command define_login(Options& options);
+settings::Command define_logout(Options& options);
 settings::Command define_proxy(Options& options);
 
 }  // namespace bellwether::ctl

@@ -45,4 +45,14 @@ std::optional<std::string> describe_jwt(std::string_view jwt, std::uint64_t now_
   return text;
 }
 
+std::uint64_t lifetime_ms_of(std::string_view jwt, std::uint64_t now_ms) {
+  const nlohmann::json claims = claims_of(jwt);
+  const auto time_of = [&](const char* name) {
+    return claims.contains(name) && claims.at(name).is_number()
+               ? access::jwt_time_ms(claims.at(name).get<double>())
+               : now_ms;
+  };
+  return time_of("exp") - std::min(time_of("iat"), time_of("exp"));
+}
+
 }  // namespace bellwether::ctl

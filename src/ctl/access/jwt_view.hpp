@@ -12,4 +12,7 @@ namespace bellwether::ctl {
 // Returns nullopt if the payload is not a JSON object in base64url.
 std::optional<std::string> describe_jwt(std::string_view jwt, std::uint64_t now_ms);
 
+// Returns for how long a JWT that has just been issued is valid. With `iat`, this machine's clock does not matter.
+std::uint64_t lifetime_ms_of(std::string_view jwt, std::uint64_t now_ms);
+
 }  // namespace bellwether::ctl

@@ -211,7 +211,8 @@ asio::awaitable<void> serve(tcp::acceptor& acceptor, const Options& options, cli
 
 int run_proxy(const Options& options) {
   if (!transport::Credentials::in_use())
-    return not_done("the proxy logs in for others: give it --token FILE or --secret FILE");
+    return not_done(
+        "the proxy logs in for others: give it --token FILE or --secret FILE, or run bellwetherctl login");
   for (const std::string& member : options.members)
     if (leads_to(member, options.port))
       return not_done("the proxy itself would listen at " + member +

@@ -1,44 +1,65 @@
 // Revokes the tokens or the login of a name at every member, or lifts a login's revocation, and says which members do
 // not know it yet (docs/internals/security.md, SC17).
 #include <algorithm>
-#include <nlohmann/json.hpp>
 #include <set>
 #include <string>
 #include <vector>
 
 #include "access/login_name.hpp"
+#include "base/ascii.hpp"
+#include "ctl/access/seen_names.hpp"
 #include "ctl/cluster/member_status.hpp"
 #include "ctl/cluster/reachable_members.hpp"
 #include "ctl/commands.hpp"
 #include "ctl/confirmation.hpp"
-#include "ctl/http_calls.hpp"
 
 namespace bellwether::ctl {
 namespace {
 
-// Adds the names that were logged in at this member within the last hour.
-void add_seen(const Options& options, const std::string& address, std::set<std::string>& seen) {
-  const auto answer = ask_http({address}, options.timeout, {.target = "/v1/tokens"});
-  if (!answer || answer->status != 200) return;
-  const auto told = nlohmann::json::parse(answer->body, nullptr, false);
-  if (!told.contains("tokens")) return;
-  for (const auto& token : told.at("tokens")) seen.insert(token.value("name", ""));
-}
-
 // A name that was mistyped leaves the leaked token good. But a token may have leaked before its first use, too.
-std::string question_before(const std::string& name, const std::set<std::string>& seen) {
-  constexpr std::size_t listed_names_max = 50;
+std::string question_before(const std::string& name, const SeenNames& seen) {
   const std::string revoke = access::is_login_name(name) ? "Revoke the login " + name + "?"
                                                          : "Revoke the tokens of " + name + " for good?";
-  if (seen.contains(name)) return revoke + " It was logged in within the last hour.";
-  std::string others;
-  std::size_t listed = 0;
-  for (auto other = seen.begin(); other != seen.end() && listed < listed_names_max; ++other, ++listed)
-    others += (others.empty() ? "" : ", ") + *other;
-  if (listed < seen.size())
-    others += " and " + std::to_string(seen.size() - listed) + " more (see bellwetherctl tokens)";
+  if (seen.emails.contains(name)) return revoke + " It was logged in within the last hour.";
   return "Nobody has logged in as " + name + " within the last hour" +
-         (others.empty() ? "" : ", but these programs have: " + others) + ". " + revoke;
+         (seen.emails.empty() ? "" : ", but these programs have: " + seen.in_words()) + ". " + revoke;
+}
+
+// People give an e-mail address, or leave out the label. Some providers also give one person two names.
+std::string other_names_of(const std::string& name, SeenNames seen) {
+  const auto address_in = [](const std::string& email) {
+    return ascii::lower_case(email.substr(0, email.find(' ')));
+  };
+  const auto value_of = [](const std::string& whole) {
+    return ascii::lower_case(whole.substr(whole.find(':') + 1));
+  };
+  std::set<std::string> meant{value_of(name), address_in(seen.emails[name])};
+  meant.erase("");
+  std::erase_if(seen.emails, [&](const auto& other) {
+    return other.first == name ||
+           (!meant.contains(value_of(other.first)) && !meant.contains(address_in(other.second)));
+  });
+  return seen.in_words();
+}
+
+void warn_of_wrong_name(const std::string& name, const SeenNames& seen) {
+  if (!seen.emails.contains(name))
+    warn("warning: nobody has logged in as " + name +
+         " within the last hour. If the name is wrong, the client keeps its access; "
+         "bellwetherctl tokens lists the names in use");
+  if (const std::string others = other_names_of(name, seen); !others.empty())
+    warn("warning: this does not revoke these names, which may belong to the same client: " + others);
+}
+
+// Returns an empty text unless every member that was asked lacks the label.
+std::string why_label_is_wrong(const std::string& name, const SeenNames& seen) {
+  const std::string label = name.substr(0, name.find(':'));
+  if (!seen.has_all_providers || seen.providers.empty() || seen.providers.contains(label) ||
+      seen.emails.contains(name))
+    return {};
+  std::string why = name + " is not revoked: no provider has the label " + label + "; the labels are:";
+  for (const std::string& known : seen.providers) why += " " + known;
+  return why;
 }
 
 // A release without logins takes the name of one for a mistake.
@@ -90,9 +111,11 @@ int run_revoke(const Options& options) {
     reached.push_back(member.address);
     secrets.insert(own->secrets.begin(), own->secrets.end());
   }
-  if (!request.undo && asks_first(options)) {
-    std::set<std::string> seen;
-    for (const std::string& address : reached) add_seen(options, address, seen);
+  SeenNames seen;
+  if (!request.undo) {
+    for (const std::string& address : reached) seen.add_from(options, address);
+    if (const std::string why = login ? why_label_is_wrong(*login, seen) : ""; !why.empty())
+      return not_done(why);
     if (!is_meant(options, question_before(request.name, seen))) return 1;
   }
   if (missed.empty()) request.secrets.assign(secrets.begin(), secrets.end());
@@ -106,6 +129,7 @@ int run_revoke(const Options& options) {
     why = why_member_refused(member, request.name, answer.error());
     miss(member);
   }
+  if (is_done && !request.undo) warn_of_wrong_name(request.name, seen);
   if (is_done) return print_done(options, outcome_of_revoking(request, missed));
   return not_done(request.undo ? "the revocation of " + request.name + " is not lifted: " + why
                                : request.name + " is not revoked: " + why);

@@ -13,7 +13,9 @@
 #include <string_view>
 #include <system_error>
 
+#include "access/login_name.hpp"
 #include "access/secret.hpp"
+#include "ctl/access/seen_names.hpp"
 #include "ctl/cluster/member_status.hpp"
 #include "ctl/cluster/reachable_members.hpp"
 #include "ctl/cluster/status_view.hpp"
@@ -108,13 +110,15 @@ int make(const std::string& path) {
 int add_next(const std::string& path) {
   const std::string error = replace_file(path, line_of(access::new_secret()) + "\n" + text_of(path));
   if (!error.empty()) return not_done(error);
-  return print(path +
-               " begins with a new secret, and the old one works as well.\n"
-               "1. Copy the file to each machine, in any order: nodes read it within ten seconds.\n"
-               "2. Make new tokens, and a new ca.pem by bellwetherctl authority.\n"
-               "3. When bellwetherctl status, asked at each node, no longer lists any client of the old\n"
-               "   secret, run bellwetherctl secret " +
-               path + " --drop-old --clusterip HOST:PORT\n");
+  return print(
+      path +
+      " begins with a new secret, and the old one works as well.\n"
+      "1. Copy the file to each machine, in any order: nodes read it within ten seconds.\n"
+      "2. Make new tokens, and a new ca.pem by bellwetherctl authority. Every client that has the old\n"
+      "   ca.pem needs the new one, also those with JWTs or with bellwetherctl login.\n"
+      "3. When bellwetherctl status, asked at each node, no longer lists any client of the old\n"
+      "   secret, run bellwetherctl secret " +
+      path + " --drop-old --clusterip HOST:PORT\n");
 }
 
 void log_in_with(const access::Keyring& keyring) {
@@ -136,6 +140,7 @@ int drop_old(const Options& options, const access::Keyring& keyring) {
   if (!members) return not_done("nothing was changed: " + members.error().what);
   log_in_with(*newest);  // a member that lacks it refuses that
   std::string advice;
+  SeenNames logins;
   for (const MemberStatus& member : *members) {
     const auto own = status_of(member.address, options.timeout);
     if (!own)
@@ -143,7 +148,11 @@ int drop_old(const Options& options, const access::Keyring& keyring) {
           "nothing was changed, since every member has to answer to the newest secret in " + path +
           ". Start that node, or copy the file to its machine and wait ten seconds: " + own.error().what);
     for (const std::string& each : own->changes) advice += member.address + ": " + each + "\n";
+    logins.add_from(options, member.address);
   }
+  std::erase_if(logins.emails, [](const auto& seen) { return !access::is_login_name(seen.first); });
+  if (!logins.emails.empty())
+    advice += "Each of these logins is locked out unless it has the new ca.pem: " + logins.in_words() + "\n";
   const std::string all_of_them = std::to_string(status->members.size());
   const int shown =
       print(show_members(status->members, stdout_has_colour()) + advice + "Each of these " + all_of_them +

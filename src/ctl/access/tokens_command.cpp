@@ -8,6 +8,7 @@
 #include "access/grant.hpp"
 #include "access/login_name.hpp"
 #include "access/token.hpp"
+#include "base/printable.hpp"
 #include "base/wall_clock.hpp"
 #include "ctl/access/jwt_view.hpp"
 #include "ctl/cluster/member_status.hpp"
@@ -26,6 +27,7 @@ struct InUse {
   std::set<std::string> last_days;
   std::set<std::string> rights;
   std::string members;
+  std::string email;
 };
 
 // A token may have no right, with an end or without one.
@@ -83,6 +85,7 @@ int run_tokens(const Options& options) {
   const auto members = with_reachable_addresses(options, status->members);
   if (!members) return not_done(members.error().what);
   std::map<std::string, InUse> by_name;
+  std::set<std::string> revoked;
   std::string missed;
   for (const MemberStatus& member : *members) {
     const auto answer = ask_http({member.address}, options.timeout, {.target = "/v1/tokens"});
@@ -93,8 +96,10 @@ int run_tokens(const Options& options) {
       continue;
     }
     const auto told = nlohmann::json::parse(answer->body);
+    revoked.merge(told.value("revoked", std::set<std::string>()));
     for (const auto& token : told.at("tokens")) {
       InUse& in_use = by_name[token.at("name").get<std::string>()];
+      in_use.email = token.value("email", in_use.email);
       in_use.last_days.insert(last_day_of(token));
       if (token.contains("rights")) in_use.rights.insert(token.at("rights").get<std::string>());
       const std::string id = std::to_string(number(member.id));
@@ -103,17 +108,21 @@ int run_tokens(const Options& options) {
   }
   if (options.json) {
     nlohmann::json list = nlohmann::json::array();
-    for (const auto& [name, in_use] : by_name)
+    for (const auto& [name, in_use] : by_name) {
       list.push_back({{"name", name},
                       {"last_days", in_use.last_days},
                       {"members", in_use.members},
                       {"rights", in_use.rights}});
-    return print(nlohmann::json{{"tokens", std::move(list)}}.dump() + "\n");
+      if (!in_use.email.empty()) list.back()["email"] = in_use.email;
+    }
+    return print(nlohmann::json{{"tokens", std::move(list)}, {"revoked", revoked}}.dump() + "\n");
   }
   std::vector<TableRow> rows = {{"name", "last day, UTC", "seen within an hour by members", "rights"}};
   for (const auto& [name, in_use] : by_name)
-    rows.push_back({name, joined(in_use.last_days), in_use.members, rights_of_name(in_use)});
+    rows.push_back({in_use.email.empty() ? name : name + " <" + printable(in_use.email) + ">",
+                    joined(in_use.last_days), in_use.members, rights_of_name(in_use)});
   std::string text = as_table(rows);
+  if (!revoked.empty()) text += "\nall revoked names: " + joined(revoked) + "\n";
   if (!missed.empty()) text += "\nnot asked, since they do not answer: " + missed + "\n";
   return print(text);
 }

@@ -226,7 +226,7 @@ std::string show_status(const StatusAnswer& status, const Viewer& viewer, const 
             "\nwrites are refused until one is elected, so that none is lost\n";
   }
   text += (topics.empty() ? readable(status) : topics) + "; commit index " + std::to_string(status.decided) +
-          "\n\n";
+          (status.level == 0 ? "" : "; level " + std::to_string(status.level)) + "\n\n";
   return text + show_members(status.members, viewer.has_colour) + round_trips(status) + disk_lines(status) +
          bucket_lines(status) + logins_line(status) + under_way(status, viewer) + refused_clients(status) +
          (problems ? "" : warning_lines(status, viewer) + advice(status, viewer));

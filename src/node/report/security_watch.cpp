@@ -52,7 +52,8 @@ void SecurityWatch::look() {
 }
 
 std::vector<std::string> SecurityWatch::in_words() const {
-  std::vector<std::string> texts = {open_door(), former_secrets(), ends(), end_of_certificate()};
+  std::vector<std::string> texts = {open_door(), former_secrets(), logins_in_rotation(), ends(),
+                                    end_of_certificate()};
   std::erase(texts, std::string());
   if (notes_) std::ranges::move(notes_(), std::back_inserter(texts));
   return texts;
@@ -81,7 +82,7 @@ std::vector<service::Service::TokenInUse> SecurityWatch::tokens() const {
     const access::Mark mark = principal.is_login() ? access::login_mark : *principal.secret;
     tokens.push_back({principal.name, access::to_string(mark),
                       principal.ends_ms ? day_of(*principal.ends_ms) : "", principal.rights,
-                      keyring_->is_revoked(mark, principal.name)});
+                      keyring_->is_revoked(mark, principal.name), principal.email});
   }
   return tokens;
 }
@@ -112,6 +113,15 @@ std::string SecurityWatch::former_secrets() const {
     if (principal.secret && !principal.is_login() && *principal.secret != keyring_->newest().mark())
       names.insert(principal.name);
   return names.empty() ? "" : "tokens of an older secret are in use, which expire with it: " + listed(names);
+}
+
+// A node cannot see which authorities a client trusts. Any token may read this text, so it names nobody (LI11).
+std::string SecurityWatch::logins_in_rotation() const {
+  if (!keyring_ || keyring_->all().size() < 2 ||
+      std::ranges::none_of(principals(), &transport::RecentLogins::Principal::is_login))
+    return {};
+  return "clients with JWTs are in use, and each needs the new ca.pem before the older secret is dropped; "
+         "bellwetherctl tokens lists them";
 }
 
 std::string SecurityWatch::ends() const {

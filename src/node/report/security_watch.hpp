@@ -44,7 +44,9 @@ class SecurityWatch {
   std::string logins() const;
   // The list includes logins, whose secret is the mark of zeros.
   std::vector<service::Service::TokenInUse> tokens() const;
-  std::vector<std::string> refused() const { return principals_.refused(Clock::now()); }
+  std::vector<std::string> refused(bool with_failed_checks) const {
+    return principals_.refused(Clock::now(), with_failed_checks);
+  }
   // Returns the tokens in use and the certificate, if they have expired or will soon.
   std::vector<service::Vitals::Notice> expiries() const;
   // Returns a sentence without its subject if the node has --allow-open, and otherwise an empty text.
@@ -58,6 +60,7 @@ class SecurityWatch {
       const;                      // but for those of a secret that is gone
   std::string open_door() const;  // each is empty if there is nothing to say
   std::string former_secrets() const;
+  std::string logins_in_rotation() const;
   std::string ends() const;
   std::string end_of_certificate() const;
   std::map<std::string, std::uint64_t> pressing_ends(std::uint64_t now_ms) const;

@@ -89,6 +89,7 @@ StatusAnswer status_of(const StatusSource& source, Offset first_offset) {
   answer.first_offset = first_offset;
   answer.next_offset = replica.decided_state().next_offset();
   answer.members = members_of(source).members;
+  answer.level = replica.decided_state().level();
   answer.former = replica.decided_state().former();
   answer.no_leader = why_nobody_leads(replica, source.self);
   if (!answer.leader) answer.no_leader += broken_links(source);
@@ -98,7 +99,8 @@ StatusAnswer status_of(const StatusSource& source, Offset first_offset) {
   std::ranges::move(source.door->in_words(), std::back_inserter(answer.changes));
   answer.secrets = source.door->secrets();
   answer.logins = source.door->logins();
-  answer.refused = source.door->refused();
+  answer.refused = source.door->refused(false);
+  answer.refused_in_detail = source.door->refused(true);
   return answer;
 }
 

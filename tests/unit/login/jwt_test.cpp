@@ -63,6 +63,22 @@ TEST_F(Jwt, IsRefusedWithAnyOtherAlgorithm) {
   EXPECT_THAT(with_header(R"({"alg": null})"), HasSubstr("alg is missing"));
 }
 
+TEST_F(Jwt, HasItsClientAsAudienceOnlyByChoiceAndWithoutAud) {
+  const std::string of_cognito = R"({"aud": null, "client_id": "bellwether"})";
+  EXPECT_THAT(with_claims(of_cognito), HasSubstr("client_id_as_audience"));
+  entry["client_id_as_audience"] = true;
+  EXPECT_EQ(with_claims(of_cognito), accepted);
+  EXPECT_THAT(with_claims(R"({"aud": null, "client_id": "other"})"), HasSubstr(R"(client_id is "other")"));
+  EXPECT_THAT(with_claims(R"({"aud": [], "client_id": "bellwether"})"), HasSubstr("aud is []"));
+}
+
+TEST_F(Jwt, OfEntraIsRefusedWithTheCause) {
+  EXPECT_THAT(with_claims(R"({"groups": null, "_claim_names": {"groups": "src1"}})"),
+              HasSubstr("groups is left out by the provider"));
+  EXPECT_THAT(with_claims(R"({"iss": "other", "aud": "https://graph.microsoft.com"})"),
+              HasSubstr("scope of your own application"));
+}
+
 TEST_F(Jwt, NeedsTheAlgorithmOfItsKey) {
   EXPECT_THAT(with_header(R"({"alg": "ES256"})"), HasSubstr("not that of its key"));
   jwks[0]["alg"] = "RS512";

@@ -29,7 +29,7 @@ struct FakeClient : ProviderClient {
   void fetch(std::shared_ptr<const Provider>, std::function<void(Fetched)> done) override {
     calls.fetches.push_back(std::move(done));
   }
-  void request_tokens(std::shared_ptr<const Provider>, std::string, access::Logins::TokenRequest,
+  void request_tokens(std::shared_ptr<const Provider>, Endpoints, access::Logins::TokenRequest,
                       OnTokens done) override {
     calls.token_requests.push_back(std::move(done));
   }
