@@ -16,7 +16,7 @@ using Clock = std::chrono::steady_clock;
 
 constexpr std::chrono::milliseconds look_again_after{10};
 constexpr std::chrono::milliseconds removed_within{1'500};  // one attempt
-constexpr const char* nobody_to_follow = "it leads, and no other voter reaches a majority that it could lead";
+constexpr const char* nobody_to_follow = "it cannot leave without a majority";
 
 }  // namespace
 

@@ -57,8 +57,9 @@ std::string start_summary(const Options& options) {
   const std::string dns = options.dns_from.empty() ? "off, because --secret is set and --dns-from is not"
                                                    : "on, for the zone " + options.dns_domain;
   return std::string("Bellwether ") + version_with_commit() + "; dashboard at " +
-         (options.is_closed() ? "https://" : "http://") + options.advertise + "/; TLS is " + tls +
-         "; DNS is " + dns;
+         (options.is_closed() ? "https://" : "http://") +
+         (options.advertise_outside.empty() ? options.advertise : options.advertise_outside) + "/; TLS is " +
+         tls + "; DNS is " + dns;
 }
 
 const StepName start_step("start");

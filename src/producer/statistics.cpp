@@ -51,13 +51,14 @@ std::string Statistics::progress_line(std::uint64_t sent, TimePoint now) const {
 }
 
 std::string Statistics::summary(std::uint64_t sent, TimePoint now) const {
+  const double per_second = rate(acknowledged_, now - start_);
   std::string text =
-      formatted("sent %llu, acknowledged %llu in %s (%.0f/s)\n", Number{sent}, Number{acknowledged_},
-                in_words(now - start_).c_str(), rate(acknowledged_, now - start_));
+      formatted("sent %llu, acknowledged %llu in %s (%.*f/s)\n", Number{sent}, Number{acknowledged_},
+                in_words(now - start_).c_str(), per_second > 0 && per_second < 10 ? 2 : 0, per_second);
   text += formatted("latency p50 %s, p99 %s, max %s\n", in_words(latency_.percentile(0.5)).c_str(),
                     in_words(latency_.percentile(0.99)).c_str(), in_words(latency_.max()).c_str());
-  text += formatted("leader changes %llu, longest gap between acknowledgements %s\n",
-                    Number{leader_changes()}, in_words(longest_gap_).c_str());
+  text += formatted("leader changes %llu, longest wait for an acknowledgement %s\n", Number{leader_changes()},
+                    in_words(longest_gap_).c_str());
   return text;
 }
 

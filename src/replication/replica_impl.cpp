@@ -222,7 +222,8 @@ void Replica::Impl::stop_if_majority_differs() {
 // ---- ballots
 
 void Replica::Impl::raise_ballot(std::string_view why) {
-  core.notice("this node stands for election: " + std::string(why));
+  // The first election of a new cluster is no news.
+  if (core.log.last() > 1) core.notice("this node stands for election: " + std::string(why));
   const Ballot ballot = core.bully.raise(core.promised);
   const RecordNumber record = promise(ballot);
   candidate.emplace(core, record);

@@ -188,7 +188,7 @@ class PartitionInTime(Partitioned):
         before = leader.status()["ballot"]["round"]
         leader.signal(signal.SIGINT)
         self.assertEqual(1, leader.wait_for_exit(), leader.said())
-        self.assertIn("no other voter reaches a majority", leader.said())
+        self.assertIn("it cannot leave without a majority", leader.said())
         rounds = {node.status()["ballot"]["round"] for node in self.cluster.running()}
         self.assertLessEqual(max(rounds), before + 2, "it was some ten")  # a busy machine, or those who have lost it
 

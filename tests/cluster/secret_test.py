@@ -476,7 +476,7 @@ class DashboardOfAClosedCluster(dashboard_test.InBrowser):
         self.assertNotIn("Messages", page.text(".tabs"))
         self.assertNotIn("Keys", page.text("#sections"))
         self.leader.kill()
-        self.see(page, "#verdict-help", f"bellwether-node --myport {self.leader.port} --secret cluster.secret")
+        self.see(page, "#verdict-title", "does not answer")
         self.leader.start()
 
 

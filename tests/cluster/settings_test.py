@@ -49,5 +49,6 @@ class Version(unittest.TestCase):
         top = pathlib.Path(__file__).resolve().parents[2]
         commit = r" \(commit [0-9a-f]{8,}(, modified)?\)" if (top / ".git").exists() else ""
         for name in ("bellwether-node", "bellwetherctl", "bellwether-producer", "bellwether-bench"):
+            level = r" \(level \d+\)" if name in ("bellwether-node", "bellwetherctl") else ""
             printed = subprocess.check_output([programs() / name, "--version"], text=True, timeout=60)
-            self.assertRegex(printed, rf"^{name} \d+\.\d+\.\d+{commit}\n$")
+            self.assertRegex(printed, rf"^{name} \d+\.\d+\.\d+{commit}{level}\n$")

@@ -125,6 +125,33 @@ class Upgrade(ClusterTest):
                 classic.kafka = consumer.kafka
                 self.assertEqual(0, classic.heartbeat())
 
+    def test_can_be_taken_back_to_a_release_that_has_the_level(self) -> None:
+        newer, self.cluster.programs = self.cluster.programs, OLD_PROGRAMS.resolve()
+        nodes = self.cluster.start(3)
+        # Earlier releases cannot read what this one writes.
+        can_go_back = "a13edd5a" in OLD_PROGRAMS.parts
+        for self.cluster.programs in (newer, OLD_PROGRAMS.resolve()) if can_go_back else (newer,):
+            for node in nodes:
+                node.stop()
+                node.start()
+                self.cluster.wait_until_whole(3)
+                self.append_at_all()
+            leader = self.cluster.wait_until_serving()
+            if self.cluster.programs == newer:
+                self.assertEqual(200, self.put(leader).status)
+                call(leader, "POST", "topics/orders/messages", "plain")
+                with small_kafka.Connection(leader.port) as kafka:
+                    producer = Transactor(kafka, "shop")
+                    for value, commits in ((b"aborted", False), (b"committed", True)):
+                        self.assertEqual((0, 0), (producer.produce("orders", [value]), producer.end(commits)))
+                for node in nodes:
+                    self.assertEqual(0, self.cluster.ctl("snapshot", at=node).returncode)
+                self.assertRegex(self.cluster.ctl("status").stdout.decode(), r"; level [1-8]\n")
+        for node in nodes:
+            self.assertEqual(b"1", curl(node, "/v1/kv/a?raw").body)
+            for topic, texts in (("messages", self.texts), ("orders", ["plain", "committed"])):
+                self.assertEqual(texts, [line["message"] for line in call(node, "GET", f"topics/{topic}/messages")])
+
     def test_an_older_leader_serves_traced_requests(self) -> None:
         collector = Collector()
         self.addCleanup(collector.close)

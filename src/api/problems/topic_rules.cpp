@@ -21,6 +21,32 @@ constexpr const char* dropped_topic_advice =
     "If the group no longer needs the topic, delete its offsets there, which loses the record of what it has "
     "read:";
 
+// Tools leave thousands of groups behind, which would bury the other problems. So only the first few groups without
+// members count singly for each topic, and one problem stands for the rest.
+class IdleLosses {
+ public:
+  void add(Problem loss, Report& report) {
+    if (report.is_silenced(loss.kind, loss.group, loss.age)) return report.add(std::move(loss));
+    auto& [count, last] = by_topic_[loss.topic];
+    if (++count < listed_max) return report.add(std::move(loss));
+    if (count == listed_max) last = std::move(loss);
+  }
+
+  void finish(Report& report) {
+    for (auto& [topic, losses] : by_topic_) {
+      auto& [count, last] = losses;
+      if (count > listed_max)
+        last.summary +=
+            "; the same goes for " + plural(count - listed_max, "more group") + " without members";
+      if (count >= listed_max) report.add(std::move(last));
+    }
+  }
+
+ private:
+  static constexpr std::uint64_t listed_max = 5;
+  std::map<std::string, std::pair<std::uint64_t, Problem>> by_topic_;
+};
+
 class TopicRules {
  public:
   TopicRules(const TopicFacts& facts, const History& history, Time now)
@@ -30,7 +56,7 @@ class TopicRules {
 
   void follow(const state::ConsumerGroup& group, History& next) const;
   void check(const state::OpenTransaction& open, Report& report) const;
-  void check(const state::ConsumerGroup& group, Report& report) const;
+  void check(const state::ConsumerGroup& group, IdleLosses& idle, Report& report) const;
 
  private:
   // The oldest open transaction of a partition holds back everything from this offset on.
@@ -281,7 +307,7 @@ void TopicRules::check_waiting(const state::ConsumerGroup& group, Report& report
 }
 
 // A group has at most one problem of each kind for each topic. The longest stall counts, because a silence may allow the shorter ones.
-void TopicRules::check(const state::ConsumerGroup& group, Report& report) const {
+void TopicRules::check(const state::ConsumerGroup& group, IdleLosses& idle, Report& report) const {
   check_waiting(group, report);
   const std::set<std::size_t> assigned = lags_.assigned_to(group);
   std::map<std::size_t, Problem> stalls;
@@ -301,7 +327,9 @@ void TopicRules::check(const state::ConsumerGroup& group, Report& report) const 
     report.add(std::move(stall));
   }
   for (const auto& [index, loss] : losses) {
-    report.add(loss_of(group, *loss.first, loss.second, !assigned.empty() && !assigned.contains(index)));
+    Problem problem =
+        loss_of(group, *loss.first, loss.second, !assigned.empty() && !assigned.contains(index));
+    group.members() == 0 ? idle.add(std::move(problem), report) : report.add(std::move(problem));
   }
 }
 
@@ -317,9 +345,11 @@ void check_topics(const TopicFacts& facts, const History& history, Time now, Rep
   const TopicRules rules(facts, history, now);
   facts.transactions.visit_open([&](const auto& open) { return rules.check(open, report), true; });
   const std::string& wanted = report.query().group;
+  IdleLosses idle;
   facts.groups.visit([&](const state::ConsumerGroup& group) {
-    if (wanted.empty() || wanted == group.name()) rules.check(group, report);
+    if (wanted.empty() || wanted == group.name()) rules.check(group, idle, report);
   });
+  idle.finish(report);
 }
 
 }  // namespace bellwether::problems

@@ -215,7 +215,8 @@ void OwnData::say_what_was_found(const storage::LogStore::Opened& opened) const 
     text += "; " + std::to_string(opened.report.torn_bytes) +
             " bytes of an unfinished write were cut off at the end";
   }
-  log::info(text);
+  // A new cluster has one entry, which this node has just written.
+  if (opened.state.last() > 1 || opened.report.torn_bytes > 0) log::info(text);
   for (const std::string& note : opened.report.notes) log::warn(note);
 }
 

@@ -94,13 +94,15 @@ void Notices::compare_learner(const state::Member& own) const {
 void Notices::watch_leader(const replication::Replica& replica) {
   const auto leader = replica.leader();
   if (leader == leader_) return;
-  leader_ = leader;
+  const NodeId former = std::exchange(leader_, leader).value_or(self_);
   if (leader == self_) {
     log::info("this node leads now");
   } else if (leader) {
     log::info(name(*leader, replica) + " leads");
   } else {
-    log::info("there is no leader at the moment");
+    log::info("there is no leader at the moment: " +
+              (former == self_ ? "this node has stepped down"
+                               : name(former, replica) + " is gone or has stepped down"));
   }
 }
 

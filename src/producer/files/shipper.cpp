@@ -302,6 +302,7 @@ bool Shipper::take_piece(Followed& each, TimePoint now) {
   if (!*read) return false;
   Piece& piece = **read;
   if (piece.begins_long_line) {
+    catalogue_.note_loss();
     say_(each.record.path + ": the line at byte " + std::to_string(piece.from) +
          " is left out, because it is longer than " +
          std::to_string(reader_.line_bytes_max(request.origin, request.key_bytes)) +

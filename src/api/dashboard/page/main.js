@@ -7,12 +7,12 @@ import { drawStrip, onElections } from "./history.js";
 import { askForLogin, onWelcome } from "./login.js";
 import { arePermissionsCurrent, loadPermissions } from "./permissions.js";
 import { drawPicture, fillTable } from "./picture.js";
-import { getProblems, problemList } from "./problems.js";
+import { getProblems, learnMemberAddress, problemList } from "./problems.js";
 import { addGap, drawRates, messagesPerSecond, onLeaderChange, onMetrics } from "./rates.js";
 import { closeViews, isOpen, openViews, setVerdictTitle } from "./router.js";
 import { finishSignOn } from "./sign_on.js";
 import { stack } from "./widgets.js";
-import { duration, plural, verdict, waysToStart } from "./words.js";
+import { duration, plural, verdict } from "./words.js";
 
 const everyMs = 1000;
 let last = null;         // the last status that was answered
@@ -40,12 +40,13 @@ function showVerdict({ level, title, detail, help = [] }, changes = []) {
 
 // The verdict on the members alone could be green above a list of problems.
 function showStatusVerdict(status) {
+  learnMemberAddress(status.members.find(({ id }) => id === status.id)?.address);
   const shown = verdict(status);
   if (shown.level === "good" && problems.length > 0) {
     Object.assign(shown, { level: "warn", title: `${plural(problems.length, "problem")}. ${shown.title}` });
   }
   if (problems.some(({ severity }) => severity === "critical")) shown.level = "bad";
-  showVerdict(shown, [...status.changes ?? [], ...status.refused ?? []]);
+  showVerdict(shown, status.changes ?? []);
 }
 
 function backupAge(bucket) {
@@ -84,8 +85,7 @@ function onSilence() {
   const since = answeredAt === null ? "" : ` It last answered ${duration(Date.now() - answeredAt)} ago.`;
   const isAlone = last !== null && last.members.length === 1;
   showVerdict({ level: "bad", title: last ? `Member ${last.id}, which this page asks, does not answer` : "This member does not answer",
-    detail: `The data below is outdated.${since}${isAlone ? "" : " The other members may still be working:"}`,
-    help: last === null ? [] : waysToStart(last, last.members.filter((member) => member.id === last.id)) });
+    detail: `The data below is outdated.${since}${isAlone ? "" : " The other members may still be working:"}` });
   const others = last === null ? [] : last.members.filter((member) => member.id !== last.id);
   const list = byId("verdict-changes");
   if (list.childElementCount !== others.length || list.querySelector("a") === null) {
@@ -103,8 +103,8 @@ async function onStranger(body) {
   closeViews();
   const label = await askForLogin(body?.message);
   showVerdict({ level: "warn", title: "This cluster requires authentication",
-    detail: `Log in with ${label ? `${label}, or with ` : ""}a token. To create one from the cluster's secret:`,
-    help: [{ words: "", command: "bellwetherctl token NAME all --secret cluster.secret" }] });
+    detail: label ? `Log in with ${label}, or with a token.` : "Log in with a token. To create one from the cluster's secret:",
+    help: label ? [] : [{ words: "", command: "bellwetherctl token NAME all --secret cluster.secret" }] });
 }
 
 // Both lists are in the order of the ids. A member learns another one's outside address when the two connect.

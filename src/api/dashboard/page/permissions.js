@@ -13,7 +13,9 @@ export async function loadPermissions() {
   const wanted = currentToken();
   token = await get("/v1/token");
   loadedFor = wanted;
-  setText(byId("account-name"), token.name ?? "");
+  const name = `${token.name ?? ""}${token.email ? ` <${token.email}>` : ""}`;
+  setText(byId("account-name"), name);
+  byId("account-name").title = name;
 }
 
 // Permissions for keys list prefixes. Those for topics list names, in which a final * makes a prefix.

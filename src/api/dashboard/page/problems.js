@@ -13,7 +13,15 @@ function subjectOf({ group, topic, service }) {
   return service && link("services", service, {}, "Show the service");
 }
 
-const step = (words, command) => command && [words, html("code", {}, visible(command)), " "];
+// Below a path or at a standard port, the page comes through a web proxy, which bellwetherctl cannot use.
+let memberAddress = location.port !== "" && location.pathname === "/" ? location.host : "";
+export function learnMemberAddress(address) {
+  memberAddress ||= address;
+}
+
+// Without an address, a pasted command would go to the shell's default cluster. `recover` works offline.
+const addressed = (command) => (/^bellwetherctl (?!recover)/.test(command) ? `${command} --clusterip ${memberAddress || "HOST:PORT"}` : command);
+const step = (words, command) => command && [words, html("code", {}, visible(addressed(command))), " "];
 
 function item(problem, hasLink) {
   const { severity, summary, inspect, advice, command, silence } = problem;

@@ -49,28 +49,8 @@ function room(members) {
   return `${votes}: ${["one", "two", "three", "four"][spare - 1]} may fail without an outage.`;
 }
 
-// The flags with which a node is reached at its address. Without them it listens on 127.0.0.1.
-function flagsOf(address) {
-  const colon = address.lastIndexOf(":");
-  const host = address.slice(0, colon);
-  const port = `--myport ${address.slice(colon + 1)}`;
-  if (host === "127.0.0.1") return port;
-  if (host === "localhost") return `${port} --advertise ${host}`;
-  const isNumber = /^[\d.]+$|^\[/.test(host);
-  return isNumber ? `${port} --bind ${host}` : `${port} --bind 0.0.0.0 --advertise ${host}`;
-}
-
-// {words, command} for each of the silent members, at most three. The default data directory goes by folder and port.
-export function waysToStart(status, silent) {
-  const secret = status.secrets?.length > 0 ? " --secret cluster.secret" : "";
-  return silent.slice(0, 3).map((member) => ({
-    words: `Start member ${member.id} as before, in the same folder and with all its flags: `,
-    command: `bellwether-node ${flagsOf(member.address)}${secret}`,
-  }));
-}
-
 function waysToLeader(status, silent) {
-  if (silent.length > 0) return waysToStart(status, silent);
+  if (silent.length > 0) return [];
   const self = status.members.find((member) => member.id === status.id);
   return self ? [{ words: "Watch the election: ", command: `bellwetherctl watch --clusterip ${self.address}` }] : [];
 }
@@ -91,7 +71,7 @@ export function verdict(status) {
   if (silent.length > 0) {
     const longest = Math.max(...silent.map((member) => member.unreachable_ms));
     const word = silent.length === 1 ? `member ${silent[0].id} does not answer` : `members ${list(silent)} do not answer`;
-    return { level: "warn", title: `${leads}; ${word}`, detail: `Silent for ${duration(longest)}, as member ${status.id} sees it. ${room(status.members)}`, help: waysToStart(status, silent) };
+    return { level: "warn", title: `${leads}; ${word}`, detail: `Silent for ${duration(longest)}, as member ${status.id} sees it. ${room(status.members)}` };
   }
   if (full.length > 0) return { level: "warn", title: `${leads}; the disk of member ${list(full)} is full`, detail: "Free some disk space there, and the member resumes by itself." };
   const all = status.members.length === 1 ? "the only member" : `all ${plural(status.members.length, "member")} answer`;

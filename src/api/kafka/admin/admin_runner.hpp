@@ -14,6 +14,7 @@
 #include <variant>
 
 #include "api/kafka/api_table.hpp"
+#include "api/kafka/limits.hpp"
 #include "api/kafka/shared_messages.hpp"
 #include "protocol/topic_change.hpp"
 #include "state/topics.hpp"
@@ -48,7 +49,10 @@ void add_admin_api(ApiTable& apis, Items Request::*items, const Api& api) {
     const auto response = std::make_shared<Response>();
     response->results.reserve(all->size());
     AdminJob job{.count = all->size(), .validate_only = request.validate_only};
-    job.plan = [context, all](std::size_t at) { return (*all)[at].plan(*context); };
+    job.plan = [context, all](std::size_t at) -> Plan {
+      if (all->size() <= limits::request_topics_max) return (*all)[at].plan(*context);
+      return ApiError{Code::policy_violation, "a request may name 2,000 topics"};
+    };
     job.on_result = [context, all, response](std::size_t at, ApiError error) {
       response->results.push_back((*all)[at].result(*context, std::move(error)));
     };

@@ -31,8 +31,7 @@ std::optional<ApiError> check_partition_count(const state::Topics& topics, std::
 // As in Kafka, a topic that is named twice gets one error and is not changed: the entries may conflict.
 template <typename Topic, typename KeyOf>
 void mark_duplicates(Wire& io, std::vector<Topic>& topics, KeyOf key_of) {
-  io.limit_topics(topics.size());
-  if (!io.error().empty()) return;
+  if (!io.error().empty() || topics.size() > limits::request_topics_max) return;
   merge_topics(topics, key_of, [](Topic& first, const Topic&) { first.is_duplicate = true; });
 }
 

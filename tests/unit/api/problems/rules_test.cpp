@@ -282,6 +282,14 @@ TEST_F(Rules, ConsumersOfTheOtherProtocolWait) {
   EXPECT_EQ(found(), "waiting-consumers billing");
 }
 
+TEST_F(Rules, ManyAbandonedGroupsAreFewProblems) {
+  for (int i = 0; i < 100; ++i) commit("orders", 2, "console-" + std::to_string(i));
+  first_kept = 5;
+  found();
+  EXPECT_EQ(report().counts().at(static_cast<std::size_t>(Kind::lost_messages)), 5U);
+  EXPECT_THAT(report().json(0), HasSubstr("95 more groups without members"));
+}
+
 TEST_F(Rules, ALossIsCountedOnceAndLoggedWhenTheGroupGoesOn) {
   commit("orders", 2);
   first_kept = 2;
