@@ -1,4 +1,5 @@
 """The dashboard's login at an identity provider (LI15), in a real browser and with the mock provider."""
+import base64
 import hashlib
 import json
 import secrets
@@ -61,7 +62,9 @@ class CodeFlow:
         self.grant_types.append(form["grant_type"])
         if self.is_down:
             return 502, {}
-        if (form["client_id"], form["client_secret"]) != (AUDIENCE, CLIENT_SECRET) or not self.accepts(form):
+        *_, basic = (headers["Authorization"] for path, headers in self.issuer.requests if path == "/token")
+        client = urllib.parse.unquote_plus(base64.b64decode(basic.removeprefix("Basic ")).decode())
+        if client != f"{AUDIENCE}:{CLIENT_SECRET}" or not self.accepts(form):
             return 400, {"error": "invalid_grant", "error_description": "Session not active"}
         tokens = {"id_token": self.issuer.jwt("demo", *self.groups, jti=secrets.token_hex(), **self.claims)}
         if self.sends_refresh_token:

@@ -123,10 +123,9 @@ class Revoked(ClusterTest):
 
 
 class RevokingScript(unittest.TestCase):
-    """Only the question at a terminal tells who was logged in, and for that every member is asked. That may
-    take long at a busy cluster, while a leaked token is good."""
+    """Every member is asked who was logged in. That may take long at a busy cluster, while a leaked token is good."""
 
-    def test_does_not_ask_who_was_logged_in(self):
+    def test_asks_who_was_logged_in_only_afterwards(self):
         with socket.create_server(("127.0.0.1", 0)) as server:
             address = f"127.0.0.1:{server.getsockname()[1]}"
             member = {"id": 1, "address": address, "vote": True, "leads": True, "priority": 0, "reachable": True,
@@ -137,7 +136,7 @@ class RevokingScript(unittest.TestCase):
             asked = []
 
             def answer():
-                while "revoke" not in asked:
+                while len(asked) < 4:
                     connection, _ = server.accept()
                     with connection, connection.makefile("rb") as lines:
                         line = lines.readline()
@@ -147,7 +146,8 @@ class RevokingScript(unittest.TestCase):
             threading.Thread(target=answer, daemon=True).start()
             done = subprocess.run([programs() / "bellwetherctl", "revoke", "billing", "--clusterip", address],
                                   stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=60)
-        self.assertEqual((0, ["status", "status", "revoke"]), (done.returncode, asked), done.stderr)
+        self.assertEqual((0, ["status", "status", "revoke", "GET /v1/tokens HTTP/1.1"]), (done.returncode, asked),
+                         done.stderr)
 
 
 def said_to_packets(node, text):

@@ -43,6 +43,8 @@ std::string other_names_of(const std::string& name, SeenNames seen) {
 }
 
 void warn_of_wrong_name(const std::string& name, const SeenNames& seen) {
+  // A member that responds lists at least the client that asks.
+  if (seen.emails.empty()) return warn("warning: no member has said whether anybody uses the name " + name);
   if (!seen.emails.contains(name))
     warn("warning: nobody has logged in as " + name +
          " within the last hour. If the name is wrong, the client keeps its access; "
@@ -112,8 +114,12 @@ int run_revoke(const Options& options) {
     secrets.insert(own->secrets.begin(), own->secrets.end());
   }
   SeenNames seen;
+  auto unasked = reached.begin();
   if (!request.undo) {
-    for (const std::string& address : reached) seen.add_from(options, address);
+    // A leaked token works meanwhile, so a script waits only until some member has confirmed a login's label.
+    const std::string label = request.name.substr(0, request.name.find(':'));
+    while (unasked != reached.end() && (asks_first(options) || (login && !seen.providers.contains(label))))
+      seen.add_from(options, *unasked++);
     if (const std::string why = login ? why_label_is_wrong(*login, seen) : ""; !why.empty())
       return not_done(why);
     if (!is_meant(options, question_before(request.name, seen))) return 1;
@@ -129,7 +135,10 @@ int run_revoke(const Options& options) {
     why = why_member_refused(member, request.name, answer.error());
     miss(member);
   }
-  if (is_done && !request.undo) warn_of_wrong_name(request.name, seen);
+  if (is_done && !request.undo) {
+    while (unasked != reached.end()) seen.add_from(options, *unasked++);
+    warn_of_wrong_name(request.name, seen);
+  }
   if (is_done) return print_done(options, outcome_of_revoking(request, missed));
   return not_done(request.undo ? "the revocation of " + request.name + " is not lifted: " + why
                                : request.name + " is not revoked: " + why);

@@ -226,7 +226,8 @@ TEST_F(Jwt, GetsThePermissionsOfAllMatchingRules) {
 
 TEST_F(Jwt, IsRefusedWithoutAMatchingRule) {
   EXPECT_EQ(with_claims(R"({"groups": ["billing-2"]})"),
-            R"(no rule matches the JWT of sso:ada: groups is ["billing-2"])");
+            R"(no rule matches the JWT of sso:ada: groups is ["billing-2"])"
+            " (bellwetherctl tokens FILE shows all claims of a JWT)");
   EXPECT_THAT(with_claims(R"({"groups": null})"), HasSubstr("groups is missing"));
   EXPECT_THAT(with_claims(R"({"groups": "staff billing"})"), HasSubstr("no rule matches"));
   set_rules(R"([{"if": {"sub": "ada"}, "allow": ""}])");

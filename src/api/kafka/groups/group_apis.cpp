@@ -136,7 +136,7 @@ std::optional<std::string> unreadable_among(const RequestContext& context,
 
 std::optional<std::string> unreadable_among(const RequestContext& context, const GroupRecord& group) {
   for (const MemberRecordPtr& member : group.members) {
-    if (auto topic = unreadable_among(context, partitions_owned_by(*member))) return topic;
+    if (auto topic = unreadable_among(context, member->assigned_ids())) return topic;
   }
   return std::nullopt;
 }
@@ -254,7 +254,7 @@ Code check_membership(RequestContext& context, std::string_view group_id, const 
     return Code::none;
   // Only the members of another protocol type can decode their subscriptions.
   const std::string& members = stored->assignment()->encoded_members;
-  if (!uses_consumer_protocol(stored) && protocol_type_of(*stored) != "consumer")
+  if (!uses_consumer_protocol(stored) && stored->assignment()->protocol_type != "consumer")
     return check_group_access(context, group_id, coordinator, group_store);
   const auto topic =
       uses_consumer_protocol(stored)
