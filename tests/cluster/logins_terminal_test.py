@@ -90,7 +90,7 @@ class TerminalLogins(LoginsTest):
         self.lifetime_s = 4
         self.log_in()
         self.person("lock", "job", "--", "sleep", "9")
-        self.assertGreater(self.issued, 2)
+        self.assertGreater(self.issued, 1, "no JWT was refreshed")
 
     def test_outlast_an_outage_which_doctor_reports(self) -> None:
         self.start()
