@@ -33,7 +33,7 @@ TEST(Statistics, AGapWithoutWaitingMessagesIsNone) {
   Statistics statistics(start);
   statistics.on_acknowledged(acknowledgement(1, milliseconds(3)), start + milliseconds(10));
   statistics.on_acknowledged(acknowledgement(1, milliseconds(4)), start + milliseconds(9000));
-  EXPECT_NE(statistics.summary(2, start + milliseconds(9000)).find("acknowledgements 4.00 ms"),
+  EXPECT_NE(statistics.summary(2, start + milliseconds(9000)).find("acknowledgement 4.00 ms"),
             std::string::npos);
 }
 
@@ -41,7 +41,7 @@ TEST(Statistics, AGapWhileMessagesWaitIsTheTimeBetweenAcknowledgements) {
   Statistics statistics(start);
   statistics.on_acknowledged(acknowledgement(1, milliseconds(3)), start + milliseconds(10));
   statistics.on_acknowledged(acknowledgement(1, milliseconds(700)), start + milliseconds(610));
-  EXPECT_NE(statistics.summary(2, start + milliseconds(9000)).find("acknowledgements 600 ms"),
+  EXPECT_NE(statistics.summary(2, start + milliseconds(9000)).find("acknowledgement 600 ms"),
             std::string::npos);
 }
 

@@ -52,11 +52,13 @@ TEST_F(SecurityWatchTest, NamesAnExpiredTokenUntilItIsReplaced) {
   EXPECT_EQ(door.expiries().size(), 1U) << "another instance still has the old token";
 }
 
-TEST_F(SecurityWatchTest, LI11ListsALoginOnceAndTakesItForNoOlderSecret) {
+TEST_F(SecurityWatchTest, LI11ListsALoginOnceAndNamesNobodyInARotation) {
   come(access::fingerprint_of("a key"), "sso:ann");
   come(access::fingerprint_of("the next key"), "sso:ann");
   come(access::fingerprint_of("a dropped secret"), "billing");
-  EXPECT_TRUE(door.in_words().empty());
+  ASSERT_EQ(door.in_words().size(), 1U);
+  EXPECT_NE(door.in_words().front().find("each needs the new ca.pem"), std::string::npos);
+  EXPECT_EQ(door.in_words().front().find("sso:"), std::string::npos);
   ASSERT_EQ(door.tokens().size(), 1U);
   EXPECT_EQ(door.tokens()[0].name, "sso:ann");
   EXPECT_FALSE(door.tokens()[0].is_revoked);
