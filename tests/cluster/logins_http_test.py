@@ -20,7 +20,7 @@ CODE = {"code": "once", "code_verifier": "verifier", "redirect_uri": "https://12
 
 # The program prints the status and the reason with which each of two watches ends. python-etcd3 sends its token twice.
 WATCHER = """
-import sys, etcd3, grpc
+import os, sys, etcd3, grpc
 from etcd3 import etcdrpc
 port, authority, jwt = sys.argv[1:]
 client = etcd3.client(host="127.0.0.1", port=int(port), ca_cert=authority, user="any", password=jwt, timeout=30)
@@ -32,6 +32,9 @@ for _ in range(2):
             print("created", response.created)
     except grpc.RpcError as error:
         print(error.code().name, error.details(), dict(error.trailing_metadata()).get("bellwether-reason"), sep=" | ")
+# The threads of grpcio can hold up the interpreter's shutdown.
+sys.stdout.flush()
+os._exit(0)
 """
 
 
