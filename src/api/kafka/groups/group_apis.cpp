@@ -217,7 +217,10 @@ void heartbeat(const RuntimePtr& runtime, const ContextPtr& context, HeartbeatRe
 
 void leave_group(const RuntimePtr& runtime, const ContextPtr& context, LeaveGroupRequest request) {
   runtime->run([context, request = std::move(request)](Coordinator* coordinator, const auto& group_store) {
-    Code code = check_membership(*context, request.group_id, coordinator, group_store);
+    // A request can remove other members, whose subscriptions are not stored before their first rebalance ends.
+    const state::ConsumerGroup* stored = group_store.find(request.group_id);
+    const auto check = stored != nullptr && stored->members() > 0 ? check_membership : check_group_access;
+    Code code = check(*context, request.group_id, coordinator, group_store);
     if (request.members.size() > limits::group_members_max) code = Code::invalid_request;
     if (code != Code::none) return context->respond(LeaveGroupResponse{code});
     coordinator->leave(group_store, request, [context](LeaveGroupResponse response) {
