@@ -111,7 +111,8 @@ class Waits(ClusterTest):
         watch = self.ask(node, "POST", "/v3/watch", watch_of(b"a"), bearer)
         events = self.ask(node, "GET", "/v1/messages", None, {"Accept": "text/event-stream", **bearer})
         jwt.let_expire()
-        self.assertEqual(403, query.getresponse().status)
+        # A blocking query returns the present state just before, and its key does not exist.
+        self.assertEqual(404, query.getresponse().status)
         self.assertIn(b"error", watch.read())
         self.assertIn(b"expired", events.read())
         self.expect_output(watcher, b"has expired")
