@@ -28,7 +28,8 @@ DEPENDENCY = "<dependency><groupId>{}</groupId><artifactId>{}</artifactId><versi
 JAVA = ["java", "-Xmx384m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC",
         "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn"]
 QUICK = ("log.cleaner.dedupe.buffer.size=2097152", "group.initial.rebalance.delay.ms=0",
-         "offsets.topic.num.partitions=1", "transaction.state.log.num.partitions=1")
+         "offsets.topic.num.partitions=1", "transaction.state.log.num.partitions=1",
+         "share.coordinator.state.topic.num.partitions=1")
 
 
 def class_path(artifacts: Sequence[str] = BROKER) -> str:
@@ -71,6 +72,8 @@ def brokers(count: int, jvm: Sequence[str], more: Sequence[str] = (),
                 offsets.topic.replication.factor={count}
                 transaction.state.log.replication.factor={count}
                 transaction.state.log.min.isr={count // 2 + 1}
+                share.coordinator.state.topic.replication.factor={count}
+                share.coordinator.state.topic.min.isr={count // 2 + 1}
                 """ + "\n".join(more))
             subprocess.run([*JAVA, "-cp", class_path(), "kafka.tools.StorageTool", "format", "--config", settings,
                             "--cluster-id", "MkU3OEVBNTcwNTJENDM2Qg"], stdout=subprocess.DEVNULL, check=True)
