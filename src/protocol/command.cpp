@@ -148,7 +148,7 @@ void fields(auto& io, Is<Revoke> auto& revoke) {
 // ---- consumer groups
 
 void fields(auto& io, Is<GroupFence> auto& terms) {
-  io.options(terms.generation, terms.epoch);
+  io.options(terms.generation, terms.epoch, terms.is_share);
   if (terms.generation) io.numbers(*terms.generation);
   if (terms.epoch) io.numbers(*terms.epoch);
 }
@@ -186,15 +186,30 @@ void fields(auto& io, Is<StoreAssignment> auto& setting) {
 
 void fields(auto& io, Is<ForgetPartitions> auto& forgetting) { io.list(forgetting.partitions); }
 
+void fields(auto& io, Is<ConfigureGroup> auto& change) {
+  io.text(change.group);
+  io.text(change.edits);
+  io.require(is_group_name(change.group) && change.edits.size() <= group_configs_bytes_max);
+}
+
 namespace {
 
-constexpr std::uint8_t first_kind_for_consumer_groups = 7;
-static_assert(
-    std::is_same_v<std::variant_alternative_t<first_kind_for_consumer_groups - 1, Command>, CommitOffsets>);
-constexpr std::uint8_t compact_kind = 5;
-static_assert(std::is_same_v<std::variant_alternative_t<compact_kind - 1, Command>, Compact>);
-constexpr std::uint8_t revoke_kind = 6;
-static_assert(std::is_same_v<std::variant_alternative_t<revoke_kind - 1, Command>, Revoke>);
+template <typename Kind, std::uint8_t index = 0>
+consteval std::uint8_t kind_of() {
+  if constexpr (std::is_same_v<std::variant_alternative_t<index, Command>, Kind>) {
+    return index + 1;
+  } else {
+    return kind_of<Kind, index + 1>();
+  }
+}
+
+constexpr std::uint8_t first_kind_for_consumer_groups = kind_of<CommitOffsets>();
+constexpr std::uint8_t compact_kind = kind_of<Compact>();
+constexpr std::uint8_t revoke_kind = kind_of<Revoke>();
+// The kinds are stored, so the order of the variant must not change.
+static_assert(compact_kind == 5 && revoke_kind == 6 && first_kind_for_consumer_groups == 7 &&
+              kind_of<ConfigureGroup>() == 12);
+
 constexpr std::uint8_t command_version = 1;
 constexpr std::size_t usual_bytes = 200;  // of a command
 
@@ -263,6 +278,24 @@ std::optional<std::vector<Command>> read(std::span<const std::byte> bytes, std::
 bool has_one_for_readers(std::span<const std::byte> bytes) {
   for (FieldReader in(bytes); in.left() > 0;) {
     if (take_encoded_command(in).kind >= first_kind_for_consumer_groups) return true;
+  }
+  return false;
+}
+
+bool has_one_for_share_groups(std::span<const std::byte> bytes) {
+  for (FieldReader in(bytes); in.left() > 0;) {
+    const auto [kind, encoded] = take_encoded_command(in);
+    if (kind == kind_of<ConfigureGroup>()) return true;
+    if (kind != kind_of<CommitOffsets>() && kind != kind_of<DeleteOffsets>() &&
+        kind != kind_of<StoreAssignment>())
+      continue;
+    // These three commands begin with their group and their fence.
+    FieldReader body(encoded);
+    body.take_view();
+    ByteReader io(body);
+    GroupFence fence;
+    fields(io, fence);
+    if (fence.is_share) return true;
   }
   return false;
 }

@@ -15,7 +15,8 @@
 //   9 delete group      string group
 //  10 store assignment  string group, fence, u32 generation, u32 members, string protocol_type, long string bytes
 //  11 forget partitions u32 partitions, a u32 each
-// A fence is u8 options (1: it has a generation, 2: an epoch), [u32 generation,] [u32 epoch].
+//  12 configure group   string group, string edits
+// A fence is u8 options (1: it has a generation, 2: an epoch, 4: is_share), [u32 generation,] [u32 epoch].
 // Operations are a u32 count, and each of them a u8 kind, then
 //   1 put           string key, u8 options, [long string value,] [u64 flags,] [u64 expected revision,] [u64 lease]
 //                   options: 1 must_exist, 2 keeps_value (there is none), 4 always, 8 with_previous, and for each of
@@ -231,6 +232,9 @@ struct GroupFence {
   std::optional<std::uint32_t> generation = {};
   // The command fails if a coordinator with a greater epoch has changed the group (`deposed`).
   std::optional<std::uint32_t> epoch = {};
+  // The command is for a share group, and needs state::share_groups_level. A command fails if its group exists and is
+  // of the other kind (`other_kind`). Without a generation it is a reset, which raises a share group's generation (QU1).
+  bool is_share = false;
 
   friend bool operator==(const GroupFence&, const GroupFence&) = default;
 };
@@ -286,8 +290,20 @@ struct ForgetPartitions {
   friend bool operator==(const ForgetPartitions&, const ForgetPartitions&) = default;
 };
 
+constexpr std::size_t group_configs_bytes_max = std::size_t{8} * 1024;
+
+// Changes the configs of a name, whether or not a group has that name (QU2). The command needs
+// state::share_groups_level, and may fail with `groups_full`.
+struct ConfigureGroup {
+  std::string_view group;
+  // Each line comes from group_config_edit().
+  std::string_view edits;
+
+  friend bool operator==(const ConfigureGroup&, const ConfigureGroup&) = default;
+};
+
 using Command = std::variant<Transaction, Open, End, Lift, Compact, Revoke, CommitOffsets, DeleteOffsets,
-                             DeleteGroup, StoreAssignment, ForgetPartitions>;
+                             DeleteGroup, StoreAssignment, ForgetPartitions, ConfigureGroup>;
 
 // Appends the command's bytes.
 void write(std::string& bytes, const Command& command);
@@ -300,6 +316,8 @@ bool may_grow(const Command& command);
 
 // Returns true if one of the commands in these bytes changes consumer groups. It looks only at their headers.
 bool has_one_for_readers(std::span<const std::byte> bytes);
+// Returns true if one of these valid commands is for a share group, or changes the configs of a group.
+bool has_one_for_share_groups(std::span<const std::byte> bytes);
 // Returns the greatest cause among the compactions in these valid commands, or nullopt if there is no compaction.
 std::optional<Compact::Cause> compaction_in(std::span<const std::byte> bytes);
 

@@ -42,7 +42,8 @@ std::span<const ConfigDefinition> config_definitions() {
       {"compression.type", text, "producer", as_sent, 0, "producer, uncompressed, gzip, snappy, lz4, zstd"},
       {"compression.zstd.level", int32, "3", as_sent, -131072},
       {"delete.retention.ms", int64, "86400000", "How long compaction keeps a tombstone."},
-      {"errors.deadletterqueue.group.enable", boolean, "false", missing},
+      {"errors.deadletterqueue.group.enable", boolean, "false",
+       "Whether share groups may write their dead letters here."},
       {"file.delete.delay.ms", int64, "60000", files},
       {"flush.messages", int64, "1", majority},
       {"flush.ms", int64, unlimited, majority},
@@ -90,8 +91,8 @@ const ConfigDefinition* find_definition(std::string_view name) {
 
 std::optional<std::string> ConfigDefinition::refuse(std::string_view value) const {
   if (type == ConfigType::int32 || type == ConfigType::int64) {
-    const std::int64_t integer_max =
-        type == ConfigType::int32 ? std::numeric_limits<std::int32_t>::max() : int64_max;
+    const std::int64_t integer_max = std::min(
+        integer_limit, type == ConfigType::int32 ? std::numeric_limits<std::int32_t>::max() : int64_max);
     const auto integer = parse_config_integer(value);
     if (integer && *integer >= integer_min && *integer <= integer_max) return std::nullopt;
     return std::string(name.ends_with(".ms") ? "a number of milliseconds" : "a whole number") + " from " +

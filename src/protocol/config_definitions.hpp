@@ -23,6 +23,8 @@ struct ConfigDefinition {
   std::int64_t integer_min = 0;
   // If this list is not empty, the value may have only its items.
   std::string_view choices = {};
+  // The type may have a lower maximum.
+  std::int64_t integer_limit = INT64_MAX;
 
   // Returns what a value has to be, or nullopt if `value` is valid.
   std::optional<std::string> refuse(std::string_view value) const;

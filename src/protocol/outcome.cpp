@@ -8,7 +8,7 @@ void fields(auto& io, Is<Finding> auto& finding) { io.numbers(finding.operation,
 
 void fields(auto& io, Is<FailedOperation> auto& failure) {
   io.numbers(failure.operation, failure.why, failure.modified, failure.holder.high, failure.holder.low);
-  io.require(failure.why <= FailedOperation::Why::groups_full);
+  io.require(failure.why <= FailedOperation::Why::other_kind);
 }
 
 template <typename Io>

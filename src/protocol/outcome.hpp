@@ -43,6 +43,7 @@ struct FailedOperation {
     deposed,
     group_absent,
     groups_full,
+    other_kind,
   };
   std::uint32_t operation = 0;  // its number in the transaction (protocol/command.hpp)
   Why why = Why::key;

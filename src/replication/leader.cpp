@@ -7,7 +7,6 @@
 
 #include "base/assert.hpp"
 #include "protocol/command.hpp"
-#include "protocol/login_revocation.hpp"
 #include "protocol/outcome.hpp"
 #include "replication/quorum.hpp"
 
@@ -203,13 +202,7 @@ void Leader::append(RequestId request, const Group& group, Bytes messages, const
 // ---- the store
 
 void Leader::run(RequestId request, const CommandGroup& group, const Bytes& commands) {
-  const std::uint32_t level = core_.log.tail_state().level();
-  const std::uint32_t needed =
-      level < state::login_revocations_level && command::has_one_for_logins(commands.span())
-          ? state::login_revocations_level
-      : level < state::logs_level && command::has_one_for_readers(commands.span()) ? state::logs_level
-                                                                                   : state::store_level;
-  if (!require_level(request, needed)) return;
+  if (!require_level(request, state::level_for_commands(commands, core_.log.tail_state().level()))) return;
   if (!prepare_compaction(request, commands)) return;
   // The level comes only when it is needed, because older releases can no longer join then (LG17).
   constexpr state::ReaderLimits most;

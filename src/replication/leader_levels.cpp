@@ -30,6 +30,8 @@ constexpr auto features_of_levels = std::to_array<LevelFeatures>({
      "group.protocol=consumer works once every member runs a release that has it: "},
     {state::login_revocations_level,
      "logins can be revoked once every member runs a release that has them: "},
+    {state::share_groups_level,
+     "share groups and group configs work once every member runs a release that has them: "},
 });
 
 }  // namespace

@@ -6,6 +6,7 @@
 #include "protocol/command.hpp"
 #include "protocol/limits.hpp"
 #include "state/epochs.hpp"
+#include "state/share_window.hpp"
 
 namespace bellwether::replication {
 namespace {
@@ -24,12 +25,15 @@ Ballot ballot_of(const ResetCluster& reset, const StableState& log) {
 
 // A place before the old end stays, because its reader has messages to read there.
 command::SetPlaces places_over_gap(const state::Reader& reader, const state::Tables& after) {
-  command::SetPlaces moving{
-      .reader = reader.name(), .places = {}, .terms = {.generation = reader.generation()}};
+  command::SetPlaces moving{.reader = reader.name(),
+                            .places = {},
+                            .terms = {.generation = reader.generation(), .is_share = reader.is_share()}};
   reader.visit_places([&](const state::Place& place) {
     const state::Part* part = place.part == messages_part ? nullptr : after.logs().find(place.part);
     if (part != nullptr && place.next < part->next && place.next >= after.end_before_reset(*part))
-      moving.places.push_back({place.part, part->next, place.text()});
+      moving.places.push_back(
+          {place.part, part->next,
+           reader.is_share() ? state::ShareWindow::without_runs(place.text()) : place.text()});
   });
   return moving;
 }

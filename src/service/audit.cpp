@@ -104,4 +104,10 @@ std::string describe(const command::DeleteGroup& removal) {
   return "deleted the group " + printable(removal.group);
 }
 
+std::string describe(const command::ConfigureGroup& change) {
+  std::string edits(change.edits.substr(0, change.edits.rfind('\n')));
+  std::ranges::replace(edits, '\n', ' ');
+  return "changed the group " + printable(change.group) + ": " + printable(edits);
+}
+
 }  // namespace bellwether::service

@@ -29,5 +29,6 @@ std::string describe(const command::CommitOffsets& commit, const state::Consumer
                      const state::Topics& topics);
 std::string describe(const command::DeleteOffsets& removal, const state::Topics& topics);
 std::string describe(const command::DeleteGroup& removal);
+std::string describe(const command::ConfigureGroup& change);
 
 }  // namespace bellwether::service

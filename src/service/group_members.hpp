@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -40,6 +41,10 @@ class GroupMembers {
   // and its cost is linear in ConsumerGroup::bytes().
   virtual Decode members_of(const state::ConsumerGroup& group) const = 0;
   virtual state::TopicsView::AssignedTopics assigned_topics() const = 0;
+  // Returns how many records the workers of a share group have locked, for the partitions that have any. Returns
+  // nullopt unless this node is the leader, because locks are only in the leader's memory (QU6).
+  virtual std::optional<std::map<PartitionId, std::uint32_t>> locked_records(
+      std::string_view group) const = 0;
 };
 
 // The function is empty at a node without the Kafka front end.

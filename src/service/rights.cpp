@@ -9,7 +9,9 @@
 #include "base/little_endian.hpp"
 #include "base/printable.hpp"
 #include "protocol/error_answer.hpp"
+#include "protocol/group_configs.hpp"
 #include "protocol/program_write.hpp"
+#include "protocol/topic_configs.hpp"
 
 namespace bellwether::service {
 namespace {
@@ -94,10 +96,11 @@ struct Missing {
   Text operator()(const command::Lift&) const { return (*this)(Right::member); }
   Text operator()(const command::Compact&) const { return (*this)(Right::operate); }
   Text operator()(const command::Revoke&) const { return (*this)(Right::operate); }
-  // refuse_partitions() checks the topics that these three commands touch.
+  // refuse_partitions() checks the topics that these four commands touch.
   Text operator()(const command::CommitOffsets&) const { return (*this)(Right::read); }
   Text operator()(const command::DeleteOffsets&) const { return (*this)(Right::read); }
   Text operator()(const command::DeleteGroup&) const { return (*this)(Right::read); }
+  Text operator()(const command::ConfigureGroup&) const { return (*this)(Right::read); }
   Text operator()(const command::StoreAssignment&) const { return (*this)(Right::member); }
   Text operator()(const command::ForgetPartitions&) const { return (*this)(Right::member); }
 };
@@ -306,6 +309,17 @@ std::optional<ErrorAnswer> refuse_partitions(const GrantPtr& grant,
     }
   }
   return std::nullopt;
+}
+
+std::optional<ErrorAnswer> refuse_group_configs(const GrantPtr& grant, std::string_view configs,
+                                                std::string_view edits) {
+  const auto is_edited = [edits](std::string_view name) {
+    return edits.find(name) != std::string_view::npos;
+  };
+  if (!is_edited(dead_letter_topic_config) && !is_edited(dead_letter_copy_config)) return std::nullopt;
+  if (auto refusal = refuse(grant, OfTopic{Right::read, {}})) return refusal;
+  const std::string topic = ShareSettings(edit_configs(configs, edits)).dead_letter_topic;
+  return topic.empty() ? std::nullopt : refuse(grant, OfTopic{Right::append, topic});
 }
 
 std::vector<PartitionId> partitions_named_by(const command::Command& command) {

@@ -66,6 +66,10 @@ using TopicOfPartition = std::function<std::optional<std::string_view>(Partition
 std::optional<ErrorAnswer> refuse_partitions(const GrantPtr& grant,
                                              const std::vector<PartitionId>& partitions,
                                              const TopicOfPartition& topic_of);
+// Dead letters copy the records of whichever topics a group reads later. So a change of their configs needs `read` for
+// all topics, and `append` for the dead-letter topic. The arguments are the group's configs, and the edits to them.
+std::optional<ErrorAnswer> refuse_group_configs(const GrantPtr& grant, std::string_view configs,
+                                                std::string_view edits);
 std::vector<PartitionId> partitions_named_by(const command::Command& command);
 // The consumer group may be null.
 std::vector<PartitionId> partitions_read_by(const state::ConsumerGroup* group);

@@ -48,6 +48,18 @@ void StoreService::remove_group(std::string name, const GrantPtr& grant, OnOutco
        });
 }
 
+void StoreService::configure_group(const command::ConfigureGroup& change, const GrantPtr& grant,
+                                   OnOutcome done, const TraceParent& trace) {
+  read(Freshness::latest, [this, name = std::string(change.group), edits = std::string(change.edits), grant,
+                           trace, done = std::move(done)](const auto& store) {
+    if (!store) return done(tl::unexpected(store.error()));
+    auto refusal = refuse_partitions(grant, partitions_read_by(store->readers().find(name)),
+                                     std::bind_front(&StoreService::topic_of, this));
+    if (!refusal) refusal = refuse_group_configs(grant, store->readers().configs_of(name), edits);
+    refusal ? done(tl::unexpected(*refusal)) : run(command::ConfigureGroup{name, edits}, done, trace);
+  });
+}
+
 void StoreService::run(const command::Command& command, const GrantPtr& grant, OnOutcome done,
                        const Requester& requester) {
   ++commands_received_;
@@ -60,6 +72,8 @@ void StoreService::run(const command::Command& command, const GrantPtr& grant, O
   }
   if (const auto* removal = std::get_if<command::DeleteGroup>(&command))
     return remove_group(std::string(removal->group), grant, std::move(done), requester.trace);
+  if (const auto* change = std::get_if<command::ConfigureGroup>(&command))
+    return configure_group(*change, grant, std::move(done), requester.trace);
   if (auto refusal = refuse_partitions(grant, partitions_named_by(command),
                                        std::bind_front(&StoreService::topic_of, this)))
     return done(tl::unexpected(*std::move(refusal)));

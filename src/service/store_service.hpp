@@ -111,6 +111,8 @@ class StoreService {
  private:
   using OnChecked = std::function<void(const std::optional<ErrorAnswer>&)>;
   void remove_group(std::string name, const GrantPtr& grant, OnOutcome done, const TraceParent& trace);
+  void configure_group(const command::ConfigureGroup& change, const GrantPtr& grant, OnOutcome done,
+                       const TraceParent& trace);
   void read_for(const GrantPtr& grant, const Need& need, Freshness freshness, OnStore done);
   void check_ownership(Freshness freshness, const GrantPtr& grant, const std::vector<SessionId>& used,
                        const Requester& requester, OnChecked done);

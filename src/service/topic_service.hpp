@@ -139,6 +139,9 @@ class TopicService {
   // These functions check and request the level for Kafka's consumer protocol. Only the leader can raise that level.
   virtual bool allows_consumer_protocol() const { return true; }
   void prepare_consumer_protocol(OnDone done);
+  // These functions do the same for share groups.
+  virtual bool allows_share_groups() const { return true; }
+  void prepare_share_groups(OnDone done);
   // Returns true if the member runs a release without topics, which does not speak Kafka's protocol either.
   virtual bool is_of_older_release(NodeId) const { return false; }
   virtual MemberState state_of(NodeId) const { return {}; }

@@ -85,6 +85,11 @@ void CommandCost::count(const command::StoreAssignment& setting) {
   count_for_group(0, setting.reader.size() + setting.protocol_type.size() + setting.bytes.size());
 }
 
+void CommandCost::count(const command::ConfigureGroup& change) {
+  if (store_.readers().find(change.group) == nullptr) ++new_groups_;
+  count_for_group(0, change.group.size() + change.edits.size());
+}
+
 // The number of consumer groups that have to be evicted is not known in advance (LG11).
 void CommandCost::count_for_group(std::uint64_t offsets, std::uint64_t bytes) {
   sum_ += {.records = records_per_change, .bytes = bytes};

@@ -41,6 +41,7 @@ class CommandCost {
   void count(const command::DeleteGroup&) { sum_.records += records_per_change; }
   void count(const command::StoreAssignment& setting);
   void count(const command::ForgetPartitions&) { count_all_groups(); }
+  void count(const command::ConfigureGroup& change);
 
   void count(const command::Put& put);
   void count(const command::Delete& removal);

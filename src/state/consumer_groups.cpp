@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "protocol/entry_fields.hpp"
+#include "protocol/topic_configs.hpp"
 
 namespace bellwether::state {
 namespace {
@@ -22,13 +23,16 @@ CommittedOffset stored_offset_of(const command::CommittedOffset& committed, std:
 //
 //   u32 count, not 0, then each group, ascending by name:
 //     text name, u64 number of its last change, u32 epoch of its coordinator, u8 flags (1: it has an assignment,
-//     2: staged offsets, 4: it is ordered),
+//     2: staged offsets, 4: it is ordered, 8: it is a share group, 16: it has configs), [text configs,]
 //     [u32 generation, u32 members, text protocol_type, u32 length and encoded_members,]
 //     u32 committed offsets, then each, ascending by partition: u32 partition, u64 offset, text metadata, [u64 order]
 //     [u32 staged offsets, not 0, then each, ascending by producer and partition: u64 producer, and the fields of a committed offset]
 constexpr unsigned assignment_flag = 1;
 constexpr unsigned staged_flag = 2;
 constexpr unsigned ordered_flag = 4;
+constexpr unsigned share_flag = 8;
+constexpr unsigned group_configs_flag = 16;
+constexpr unsigned all_group_flags = 2 * group_configs_flag - 1;
 
 std::shared_ptr<const GroupAssignment> read_assignment(FieldReader& in) {
   GroupAssignment assignment;
@@ -71,7 +75,15 @@ std::optional<std::vector<CommittedOffset>> read_offsets(FieldReader& in, bool i
 std::uint64_t ConsumerGroup::bytes() const {
   const std::uint64_t assigned =
       assignment_ ? assignment_->protocol_type.size() + assignment_->encoded_members.size() : 0;
-  return name_.size() + offsets_.summary().metadata_bytes + staged_.summary().metadata_bytes + assigned;
+  return name_.size() + configs().size() + offsets_.summary().metadata_bytes +
+         staged_.summary().metadata_bytes + assigned;
+}
+
+// The coordinator stores only even generations, so it notices a reset even if the group was deleted in between.
+void ConsumerGroup::void_locks() {
+  GroupAssignment next = assignment_ ? *assignment_ : GroupAssignment{0, 0, "share", {}};
+  next.generation = (next.generation + 1) | 1U;
+  assignment_ = std::make_shared<const GroupAssignment>(std::move(next));
 }
 
 std::vector<PartitionId> ConsumerGroup::staged_partitions() const {
@@ -97,7 +109,7 @@ ConsumerGroups::Order::Summary ConsumerGroups::Order::summary_of(const Item& gro
 // Tools create a group with a random name each time they read a topic. Groups without committed offsets are evicted first, so that
 // they do not push out a job that runs once a month (LG11).
 ConsumerGroups::Order::Summary ConsumerGroups::Order::join(const Summary& left, const Summary& right) {
-  const auto rank = [](const auto* group) { return std::pair(group->offset_count() > 0, group->changed_); };
+  const auto rank = [](const auto* group) { return std::pair(group->is_worth_keeping(), group->changed_); };
   const bool is_left_first =
       right.first_to_evict == nullptr ||
       (left.first_to_evict != nullptr && rank(left.first_to_evict) <= rank(right.first_to_evict));
@@ -111,7 +123,12 @@ ConsumerGroups::Order::Summary ConsumerGroups::Order::join(const Summary& left, 
 
 const ConsumerGroup* ConsumerGroups::find(std::string_view name) const {
   const GroupPtr* found = tree_.find(name);
-  return found == nullptr ? nullptr : found->get();
+  return found == nullptr || !(*found)->exists() ? nullptr : found->get();
+}
+
+std::string_view ConsumerGroups::configs_of(std::string_view name) const {
+  const GroupPtr* found = tree_.find(name);
+  return found == nullptr ? std::string_view() : (*found)->configs();
 }
 
 bool ConsumerGroups::has_room_for(std::uint64_t groups, std::uint64_t offsets, std::uint64_t bytes) const {
@@ -121,13 +138,15 @@ bool ConsumerGroups::has_room_for(std::uint64_t groups, std::uint64_t offsets, s
 }
 
 ConsumerGroup ConsumerGroups::copy_of(std::string_view name) const {
-  const ConsumerGroup* found = find(name);
-  return found == nullptr ? ConsumerGroup(name) : *found;
+  const GroupPtr* found = tree_.find(name);
+  return found == nullptr ? ConsumerGroup(name) : **found;
 }
 
 // A member passes commands on to whoever leads, so those of a deposed coordinator arrive, and may arrive late. They must not undo
 // what its successor has stored.
 ConsumerGroups::Failure ConsumerGroups::admit(ConsumerGroup& group, const command::GroupFence& fence) {
+  if (group.exists() && group.is_share_ != fence.is_share)
+    return refused_for(FailedOperation::Why::other_kind);
   if (fence.epoch && *fence.epoch < group.epoch_) return refused_for(FailedOperation::Why::deposed);
   if (fence.generation && *fence.generation != group.generation())
     return refused_for(FailedOperation::Why::other_generation);
@@ -136,6 +155,8 @@ ConsumerGroups::Failure ConsumerGroups::admit(ConsumerGroup& group, const comman
   if (!fence.generation && !fence.epoch && group.staged_count() > 0)
     return refused_for(FailedOperation::Why::has_members);
   group.epoch_ = fence.epoch.value_or(group.epoch_);
+  group.is_share_ = fence.is_share;
+  if (fence.is_share && !fence.generation) group.void_locks();
   return std::nullopt;
 }
 
@@ -143,7 +164,7 @@ ConsumerGroups::Failure ConsumerGroups::admit(ConsumerGroup& group, const comman
 const ConsumerGroup* ConsumerGroups::next_to_evict(const ConsumerGroup& newcomer) const {
   const Order::Summary all = tree_.summary();
   const ConsumerGroup* oldest = all.first_to_evict;
-  if (!evicts_fairly_ || oldest == nullptr || oldest->offset_count() == 0) return oldest;
+  if (!evicts_fairly_ || oldest == nullptr || !oldest->is_worth_keeping()) return oldest;
   auto scarce = &Order::Summary::groups;
   if (all.offsets > limits_.places_max) scarce = &Order::Summary::offsets;
   if (all.bytes > limits_.bytes_max) scarce = &Order::Summary::bytes;
@@ -152,7 +173,7 @@ const ConsumerGroup* ConsumerGroups::next_to_evict(const ConsumerGroup& newcomer
     return EvictionSample{group->name(), group->changed_, Order::summary_of(group).first_to_evict != nullptr};
   };
   const auto victim = choose_victim(take_samples(all.*scarce, sample_at), oldest->name(), newcomer.name());
-  return victim ? find(*victim) : nullptr;
+  return victim ? tree_.find(*victim)->get() : nullptr;
 }
 
 ConsumerGroups::Failure ConsumerGroups::store(ConsumerGroup group) {
@@ -171,7 +192,7 @@ ConsumerGroups::Failure ConsumerGroups::store(ConsumerGroup group) {
       tree_ = std::move(before);
       return refused_for(FailedOperation::Why::groups_full);
     }
-    if (going->offset_count() > 0) evictions = {evictions.count + 1, going->name()};
+    if (going->is_worth_keeping()) evictions = {evictions.count + 1, going->name()};
     tree_.erase(std::string(going->name()));
   }
   evictions_ = std::move(evictions);
@@ -180,8 +201,7 @@ ConsumerGroups::Failure ConsumerGroups::store(ConsumerGroup group) {
 
 // A group with an assignment stays even without committed offsets, because its clients continue from its generation.
 void ConsumerGroups::store_shrunk(ConsumerGroup group) {
-  if (group.offset_count() + group.staged_count() == 0 && !group.assignment_)
-    return tree_.erase(group.name());
+  if (!group.exists() && !group.configs_) return tree_.erase(group.name());
   tree_.put(std::make_shared<const ConsumerGroup>(std::move(group)));
 }
 
@@ -265,7 +285,10 @@ ConsumerGroups::Failure ConsumerGroups::run(const command::DeleteGroup& command)
   if (group == nullptr) return refused_for(FailedOperation::Why::group_absent);
   if (group->members() > 0 || group->staged_count() > 0)
     return refused_for(FailedOperation::Why::has_members);
-  tree_.erase(command.group);
+  ConsumerGroup rest(command.group);
+  rest.configs_ = group->configs_;
+  rest.changed_ = group->changed_;
+  store_shrunk(std::move(rest));
   return std::nullopt;
 }
 
@@ -292,15 +315,29 @@ ConsumerGroups::Failure ConsumerGroups::run(const command::ForgetPartitions& com
   return std::nullopt;
 }
 
+ConsumerGroups::Failure ConsumerGroups::run(const command::ConfigureGroup& command) {
+  ConsumerGroup group = copy_of(command.group);
+  std::string configs = edit_configs(group.configs(), command.edits);
+  if (configs == group.configs()) return std::nullopt;
+  if (configs.size() > command::group_configs_bytes_max)
+    return refused_for(FailedOperation::Why::groups_full);
+  group.configs_ = configs.empty() ? nullptr : std::make_shared<const std::string>(std::move(configs));
+  if (group.configs_) return store(std::move(group));
+  store_shrunk(std::move(group));
+  return std::nullopt;
+}
+
 void ConsumerGroups::encode(FieldWriter& out) const {
   if (size() == 0) return;
   out.put(static_cast<std::uint32_t>(size()));
-  visit([&](const ConsumerGroup& group) {
+  visit_rows([&](const ConsumerGroup& group) {
     out.put(std::string_view(group.name_));
     const unsigned flags = (group.assignment_ ? assignment_flag : 0) |
                            (group.staged_count() > 0 ? staged_flag : 0) |
-                           (group.is_ordered_ ? ordered_flag : 0);
+                           (group.is_ordered_ ? ordered_flag : 0) | (group.is_share_ ? share_flag : 0) |
+                           (group.configs_ ? group_configs_flag : 0);
     out.put_all(group.changed_, group.epoch_, static_cast<std::uint8_t>(flags));
+    if (group.configs_) out.put(group.configs());
     if (const auto& assignment = group.assignment_) {
       out.put_all(assignment->generation, assignment->members);
       out.put(std::string_view(assignment->protocol_type));
@@ -340,13 +377,14 @@ bool ConsumerGroups::decode(FieldReader& in) {
     group.changed_ = in.take<std::uint64_t>();
     group.epoch_ = in.take<std::uint32_t>();
     const auto flags = in.take<std::uint8_t>();
+    group.is_share_ = (flags & share_flag) != 0;
+    if ((flags & group_configs_flag) != 0)
+      group.configs_ = std::make_shared<const std::string>(in.take_text());
     if ((flags & assignment_flag) != 0) group.assignment_ = read_assignment(in);
     group.is_ordered_ = (flags & ordered_flag) != 0;
     const auto offsets = read_offsets(in, group.is_ordered_);
     const bool follows = groups.empty() || groups.back()->name_ < group.name_;
-    if (!offsets || !follows || flags > (assignment_flag | staged_flag | ordered_flag) ||
-        !command::is_group_name(group.name_))
-      return false;
+    if (!offsets || !follows || flags > all_group_flags || !command::is_group_name(group.name_)) return false;
     if ((flags & staged_flag) != 0 && !decode_staged(in, group)) return false;
     group.offsets_ = Tree<ConsumerGroup::Order>::of(*offsets);
     groups.push_back(std::make_shared<const ConsumerGroup>(std::move(group)));

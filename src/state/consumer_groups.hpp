@@ -59,6 +59,9 @@ class ConsumerGroup {
   explicit ConsumerGroup(std::string_view name) : name_(name) {}
 
   const std::string& name() const { return name_; }
+  // Each committed offset of a share group is a start, and its metadata is a ShareWindow (QU3).
+  bool is_share() const { return is_share_; }
+  std::string_view configs() const { return configs_ ? std::string_view(*configs_) : std::string_view(); }
   // Returns null if Kafka's group coordinator has never stored an assignment for the group.
   const std::shared_ptr<const GroupAssignment>& assignment() const { return assignment_; }
   std::uint32_t generation() const { return assignment_ ? assignment_->generation : 0; }
@@ -70,7 +73,7 @@ class ConsumerGroup {
   // Returns how many offsets open transactions have staged, and for which partitions, ascending (TX7).
   std::size_t staged_count() const { return staged_.size(); }
   std::vector<PartitionId> staged_partitions() const;
-  // Returns the size of the name, the offsets' metadata and the assignment, which counts against GroupLimits::bytes_max.
+  // Returns the size of the name, the configs, the offsets' metadata and the assignment, which counts against GroupLimits::bytes_max.
   std::uint64_t bytes() const;
   // Calls `visit` with each committed offset, in the order of the partition ids.
   template <typename Visit>
@@ -110,8 +113,14 @@ class ConsumerGroup {
   };
 
   std::uint64_t next_order() const { return is_ordered_ ? changed_ + 1 : 0; }
+  // Returns false for a row that only holds the configs of a name (QU2).
+  bool exists() const { return assignment_ || offset_count() + staged_count() > 0; }
+  bool is_worth_keeping() const { return offset_count() > 0 || configs_; }
+  void void_locks();
 
   std::string name_;
+  bool is_share_ = false;
+  std::shared_ptr<const std::string> configs_;
   // A transaction has staged offsets since level 6, so all later offsets have their order (TX21).
   bool is_ordered_ = false;
   // The group that was changed last has the greatest number.
@@ -150,6 +159,7 @@ class ConsumerGroups {
   Failure run(const command::DeleteGroup& command);
   Failure run(const command::StoreAssignment& command);
   Failure run(const command::ForgetPartitions& command);
+  Failure run(const command::ConfigureGroup& command);
   // Keeps the offsets beside the committed ones until the producer's transaction ends (TX7). Without a generation
   // this works even if the group has members.
   Failure stage(std::uint64_t producer, const command::CommitOffsets& command, bool is_ordered = false);
@@ -159,6 +169,8 @@ class ConsumerGroups {
 
   // Returns null if there is no such group. The pointer is valid until this copy changes.
   const ConsumerGroup* find(std::string_view name) const;
+  // A name may have configs without a group. Such names count for size() and the limits, too.
+  std::string_view configs_of(std::string_view name) const;
   std::size_t size() const { return tree_.size(); }
   std::uint64_t offset_count() const { return tree_.summary().offsets; }
   std::uint64_t bytes() const { return tree_.summary().bytes; }
@@ -168,6 +180,13 @@ class ConsumerGroups {
   // Calls `visit` with each group, in the order of their names.
   template <typename Visit>
   void visit(const Visit& visit) const {
+    visit_rows([&](const ConsumerGroup& group) {
+      if (group.exists()) visit(group);
+    });
+  }
+  // This function also visits the names that have only configs.
+  template <typename Visit>
+  void visit_rows(const Visit& visit) const {
     tree_.visit(
         {}, [](const auto&) { return true; },
         [&](const GroupPtr& group) {

@@ -5,6 +5,8 @@
 
 #include "base/assert.hpp"
 #include "base/checksum.hpp"
+#include "protocol/command.hpp"
+#include "protocol/login_revocation.hpp"
 #include "protocol/topic_name.hpp"
 #include "state/epochs.hpp"
 
@@ -15,6 +17,14 @@ namespace {
 constexpr std::uint64_t leaderships_passed_over = 1'000;
 
 }  // namespace
+
+std::uint32_t level_for_commands(const Bytes& commands, std::uint32_t present) {
+  const auto bytes = commands.span();
+  const bool has_groups = present < share_groups_level && command::has_one_for_readers(bytes);
+  if (has_groups && command::has_one_for_share_groups(bytes)) return share_groups_level;
+  if (present < login_revocations_level && command::has_one_for_logins(bytes)) return login_revocations_level;
+  return has_groups ? logs_level : store_level;
+}
 
 ProducerId producer_id(std::uint64_t epoch, Index index) {
   return ProducerId{epoch * producers_per_epoch + index};

@@ -50,8 +50,13 @@ constexpr std::uint32_t batch_checksums_level = 7;
 constexpr std::uint32_t login_revocations_level = 8;
 // At this level the entry of a forced recovery says how many offsets each partition skips (LG13).
 constexpr std::uint32_t offset_skips_level = 9;
+// The same level allows share groups and the configs of groups (QU1, QU2).
+constexpr std::uint32_t share_groups_level = offset_skips_level;
 // This release understands all levels up to this one.
 constexpr std::uint32_t newest_level = offset_skips_level;
+
+// Returns the level that these valid commands need. A need that the `present` level meets may be left out.
+std::uint32_t level_for_commands(const Bytes& commands, std::uint32_t present);
 
 // Returns the id of the producer that the entry at `index` registers. The epoch must not be dated (P1).
 ProducerId producer_id(std::uint64_t epoch, Index index);

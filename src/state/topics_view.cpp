@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "state/group_progress.hpp"
+
 namespace bellwether::state {
 
 TopicsView::TopicsView(const Topics& topics, const Viewer& viewer)
@@ -65,7 +67,7 @@ std::map<std::size_t, std::uint64_t> TopicsView::Lags::of(const ConsumerGroup& g
     if (found == by_id_.end()) return;
     const Partition& partition = *found->second;
     const auto lag = by_topic.try_emplace(partition.topic, view_.topics_[partition.topic].lag_max).first;
-    lag->second -= partition.kept_from(partition.first) - partition.kept_from(committed.next);
+    lag->second -= partition.kept_from(partition.first) - lag_of(group, committed, partition);
   });
   return by_topic;
 }
@@ -76,7 +78,7 @@ std::map<std::size_t, std::uint64_t> TopicsView::Lags::lost_by(const ConsumerGro
     const auto found = by_id_.find(committed.part);
     if (found == by_id_.end()) return;
     const Partition& partition = *found->second;
-    const std::uint64_t lost = partition.gaps.count(committed.next, partition.deleted_end);
+    const std::uint64_t lost = deleted_unfinished(group, committed, partition);
     if (lost > 0) by_topic[partition.topic] += lost;
   });
   return by_topic;

@@ -38,11 +38,12 @@ struct ApiVersionsResponse {
 };
 
 // A supported feature has its lowest level first, and a finalized feature its highest.
-struct TransactionFeature {
+struct Feature {
+  std::string_view name;
   std::int16_t first_level = 2;
   std::int16_t second_level = 2;
   void fields(Wire& io) {
-    io.constant(std::string_view("transaction.version"));  // name
+    io.field(name);
     io.field(first_level);
     io.field(second_level);
   }
@@ -52,11 +53,13 @@ struct TransactionFeature {
 Encoded encode_with_features(ApiVersionsResponse& response, Version version) {
   if (!version.is_flexible) return encode(response, version);
   // Older Java clients fail on a lowest level of 0 (KAFKA-17011).
-  const TransactionFeature supported{static_cast<std::int16_t>(version.number >= 4 ? 0 : 1)};
+  const auto lowest = static_cast<std::int16_t>(version.number >= 4 ? 0 : 1);
+  const std::vector<Feature> supported{{"transaction.version", lowest}, {"share.version", lowest}};
+  const std::vector<Feature> finalized{{"transaction.version"}, {"share.version"}};
   constexpr std::int64_t finalized_features_epoch = 1;
   Wire io = Wire::writing(version);
   response.fields(io);
-  io.write_tagged_fields(std::vector{supported}, finalized_features_epoch, std::vector{TransactionFeature()});
+  io.write_tagged_fields(supported, finalized_features_epoch, finalized);
   return {io.take_output()};
 }
 

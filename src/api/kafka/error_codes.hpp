@@ -78,7 +78,11 @@ namespace bellwether::kafka {
   CODE(unreleased_instance_id, 111)               \
   CODE(unsupported_assignor, 112)                 \
   CODE(stale_member_epoch, 113)                   \
-  CODE(invalid_regular_expression, 128)
+  CODE(invalid_record_state, 121)                 \
+  CODE(share_session_not_found, 122)              \
+  CODE(invalid_share_session_epoch, 123)          \
+  CODE(invalid_regular_expression, 128)           \
+  CODE(share_session_limit_reached, 133)
 
 #define BELLWETHER_ENUMERATOR(name, number) name = (number),
 enum class Code : std::int16_t { BELLWETHER_KAFKA_CODES(BELLWETHER_ENUMERATOR) };

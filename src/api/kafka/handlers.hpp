@@ -26,7 +26,7 @@ void add_transaction_apis(ApiTable& apis, const std::shared_ptr<AwaitedOffsets>&
 void add_topic_apis(ApiTable& apis);
 // Adds AlterPartitionReassignments and ListPartitionReassignments.
 void add_reassignment_apis(ApiTable& apis);
-// Adds DescribeConfigs, AlterConfigs and IncrementalAlterConfigs.
+// Adds DescribeConfigs, AlterConfigs, IncrementalAlterConfigs and ListConfigResources.
 void add_config_apis(ApiTable& apis);
 // Adds DescribeCluster, DescribeLogDirs and DescribeAcls.
 void add_cluster_apis(ApiTable& apis);

@@ -69,4 +69,19 @@ constexpr std::size_t described_bytes_max = 32 * 1024 * 1024;
 // This bounds the total committed_metadata of one OffsetCommit.
 constexpr std::size_t commit_metadata_bytes_max = 1024 * 1024;
 
+// ---- share groups
+
+// The first limit is for all share sessions of a node, and the second for their partitions together.
+constexpr std::size_t share_sessions_max = 10'000;
+constexpr std::size_t share_session_partitions_max = 2'000'000;
+// A group remembers this many topic names to which it has subscribed (QU5).
+constexpr std::size_t share_topic_names_max = 4'000;
+// A response has at most this size, or one batch, because its locks run while a slow client receives it.
+constexpr std::size_t share_fetch_bytes_max = std::size_t{1024} * 1024;
+// A write of this size still fits the reserve of a full disk (S5).
+constexpr std::size_t share_write_bytes_max = std::size_t{64} * 1024;
+// No fresh records are delivered while the windows of a group, or those of all groups, have this many.
+constexpr std::size_t share_group_window_records_max = 1'000'000;
+constexpr std::size_t share_window_records_max = 4'000'000;
+
 }  // namespace bellwether::kafka::limits

@@ -11,6 +11,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -70,6 +71,12 @@ struct Client {
   std::weak_ptr<CommitQueue> commits;
   // At these times the client has last committed offsets for groups of which it is no member.
   std::map<std::string, std::chrono::steady_clock::time_point> commits_from_outside;
+
+  // The connection has opened share sessions in these groups, and `on_closed` ends them (QU9).
+  std::set<std::string> share_groups;
+  std::function<void(const std::shared_ptr<Client>&)> on_closed;
+  // A worker may be silent for as long as it has locks, so its connection is not idle before this time.
+  std::chrono::steady_clock::time_point holds_locks_until;
 };
 
 // A request reaches its connection through this interface. RequestContext documents the functions.

@@ -7,6 +7,7 @@
 #include "api/kafka/groups/group_apis.hpp"
 #include "api/kafka/handlers.hpp"
 #include "api/kafka/session.hpp"
+#include "api/kafka/share/share_apis.hpp"
 
 namespace bellwether::kafka {
 
@@ -41,6 +42,10 @@ Server::Server(service::Service& service, const asio::any_io_executor& executor,
   add_consumer_describe(apis, runtime_);
   add_offset_apis(apis, runtime_, awaited_offsets);
   add_group_admin_apis(apis, runtime_);
+  add_share_heartbeat(apis, runtime_);
+  add_share_fetch(apis, runtime_, executor);
+  add_share_describe(apis, runtime_);
+  add_share_resets(apis, runtime_);
   service.offer_group_members(runtime_);
   runtime_->start();
 }

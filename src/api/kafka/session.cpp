@@ -160,6 +160,7 @@ void Session::close() {
   memory_.hold(0);
   admission_.update(0, true);
   place.reset();
+  if (client_->on_closed) std::exchange(client_->on_closed, nullptr)(client_);
   // The caller may be in the middle of responding to the last request, so the interrupt is posted.
   asio::post(socket_.get_executor(), [self = shared_from_this()] { self->interrupt(); });
 }
@@ -555,6 +556,7 @@ bool Session::is_overdue() const {
   const transport::ConnectionLimits& timeouts = shared_->limits;
   const auto now = Clock::now();
   if (is_flushed_) return now - last_output_ >= timeouts.linger_within;
+  if (now < client_->holds_locks_until && !input_.has_partial_frame()) return false;
   // A consumer sends its next Fetch before it processes the last records, which may take minutes.
   if (!output_.is_empty() && now - last_output_ > limits::idle_timeout) return true;
   if (!client_->standing.is_known() && now - connected_at_ > timeouts.first_byte_within) return true;

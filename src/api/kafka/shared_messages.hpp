@@ -23,6 +23,20 @@ struct TopicPartitions {
   }
 };
 
+// A request has only the topic's name, and its response also has the id.
+template <typename Partition>
+struct IdentifiedTopic {
+  std::string_view name;
+  Uuid topic_id{};
+  std::vector<Partition> partitions = {};
+
+  void fields(Wire& io) {
+    io.field(name);
+    if (!io.reads()) io.field(topic_id);
+    io.field(partitions);
+  }
+};
+
 template <typename Topic>
 std::size_t count_partitions(const std::vector<Topic>& topics) {
   std::size_t count = 0;

@@ -30,6 +30,8 @@ void StoreRelay::run(const command::Command& command, service::StoreService::OnO
   if (level < state::logs_level && command::has_one_for_readers(bytes)) call.new_feature = "readers";
   if (level < state::login_revocations_level && command::has_one_for_logins(bytes))
     call.new_feature = "logins";
+  if (level < state::share_groups_level && command::has_one_for_share_groups(bytes))
+    call.new_feature = "share groups";
   Lanes<Call>& lanes = call.command.size() > AppendQueue::small_bytes_max ? large_lanes_ : lanes_;
   lanes.add(std::move(call));
 }

@@ -1,6 +1,7 @@
 // Handles DescribeConfigs, AlterConfigs and IncrementalAlterConfigs.
 #include <algorithm>
 
+#include "api/kafka/admin/admin_group_configs.hpp"
 #include "api/kafka/admin/config_entries.hpp"
 #include "api/kafka/handlers.hpp"
 #include "service/topic_service.hpp"
@@ -8,11 +9,9 @@
 namespace bellwether::kafka {
 namespace {
 
-// These are Kafka's values of resource_type.
-constexpr std::int8_t topic_resource = 2;
-constexpr std::int8_t broker_resource = 4;
-
-ApiError unknown_resource() { return {Code::invalid_request, "only topics and brokers have settings here"}; }
+ApiError unknown_resource() {
+  return {Code::invalid_request, "only topics, groups and brokers have settings here"};
+}
 
 struct Resource {
   std::int8_t resource_type = 0;
@@ -85,6 +84,8 @@ struct DescribeConfigsResource {
   }
 
   Plan plan(const RequestContext& context) {
+    if (resource.resource_type == group_resource)
+      return plan_group_description(resource.resource_name, found);
     if (resource.resource_type == broker_resource) {
       // An empty name requests the dynamic cluster-wide defaults, of which there are none.
       if (!resource.resource_name.empty())
@@ -157,6 +158,10 @@ struct AlterConfigsResource {
   }
 
   Plan plan(const RequestContext& context) const {
+    if (resource.resource_type == group_resource)
+      return plan_group_change(resource.resource_name,
+                               std::vector<AlterableConfig>(configs.begin(), configs.end()),
+                               std::is_same_v<Config, AlterableConfig>);
     if (resource.resource_type == broker_resource)
       return ApiError{Code::invalid_config, "a member takes its settings from its flags, when it starts"};
     if (resource.resource_type != topic_resource) return unknown_resource();
@@ -197,6 +202,7 @@ using AlterConfigsResponse = ResultsResponse<ResourceResult>;
 }  // namespace
 
 void add_config_apis(ApiTable& apis) {
+  add_list_config_resources(apis);
   add_admin_api<AlterConfigsResponse>(
       apis, &AlterConfigsRequest::resources,
       {.api_key = 33, .name = "AlterConfigs", .max_version = 2, .flexible_from = 2});

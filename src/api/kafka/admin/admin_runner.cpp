@@ -63,17 +63,19 @@ class AdminRunner : public std::enable_shared_from_this<AdminRunner> {
     if (failure_) return on_result(*failure_);
     Plan plan = job_.plan(at_);
     if (auto* error = std::get_if<ApiError>(&plan)) return on_result(std::move(*error));
+    if (const auto* action = std::get_if<AdminAction>(&plan))
+      return (*action)(
+          {context_, job_.validate_only, std::bind_front(&AdminRunner::on_changed, shared_from_this())});
     if (job_.validate_only) return on_result({});
     const auto& change = std::get<ChangeTopicRequest>(plan);
     topics->change(change, context_->grant(), [self = shared_from_this(), change](const auto& response) {
       self->context_->audit(service::audit_of(change, response));
-      self->on_changed(response);
+      self->on_changed(response ? ApiError() : api_error_of(response.error()));
     });
   }
 
-  void on_changed(const service::Reply<Done>& response) {
+  void on_changed(ApiError error) {
     if (context_->is_gone() || context_->service().logs() == nullptr) return;
-    ApiError error = response ? ApiError() : api_error_of(response.error());
     if (error.error_code == Code::not_controller || error.error_code == Code::request_timed_out)
       failure_ = error;
     on_result(std::move(error));

@@ -27,8 +27,15 @@ struct ApiError {
   std::optional<std::string> error_message = {};
 };
 
-// A plan is either a change to submit, or the result for a topic that stays unchanged.
-using Plan = std::variant<ApiError, ChangeTopicRequest>;
+struct AdminStep {
+  ContextPtr context;
+  bool validate_only = false;
+  std::function<void(ApiError)> finish;
+};
+using AdminAction = std::function<void(const AdminStep&)>;
+
+// A plan is the result for a topic that stays unchanged, a change to submit, or an action on another kind of resource.
+using Plan = std::variant<ApiError, ChangeTopicRequest, AdminAction>;
 
 struct AdminJob {
   std::size_t count = 0;

@@ -25,6 +25,14 @@ std::string edit_list(std::string_view list, std::string_view operand, bool appe
   return edited;
 }
 
+void limit_by_flag(ConfigEntry& config, std::uint64_t flag) {
+  if (flag == 0 || flag > INT64_MAX || !config.is_default) return;
+  config.value = std::to_string(flag);
+  config.documentation = "This node's --retain-age or --retain-bytes, which limits all topics together.";
+}
+
+}  // namespace
+
 tl::expected<std::string, ApiError> value_after(const AlterableConfig& config,
                                                 const ConfigDefinition& definition,
                                                 std::string_view configs) {
@@ -42,14 +50,6 @@ tl::expected<std::string, ApiError> value_after(const AlterableConfig& config,
     return tl::unexpected(invalid_config(name + " has to be " + *rule));
   return value;
 }
-
-void limit_by_flag(ConfigEntry& config, std::uint64_t flag) {
-  if (flag == 0 || flag > INT64_MAX || !config.is_default) return;
-  config.value = std::to_string(flag);
-  config.documentation = "This node's --retain-age or --retain-bytes, which limits all topics together.";
-}
-
-}  // namespace
 
 std::optional<ApiError> ConfigChange::apply(const AlterableConfig& config) {
   constexpr std::size_t shown_name_bytes = 64;

@@ -29,6 +29,10 @@ struct AlterableConfig {
   }
 };
 
+// Returns the checked value after an operation that has one.
+tl::expected<std::string, ApiError> value_after(const AlterableConfig& config,
+                                                const ConfigDefinition& definition, std::string_view configs);
+
 // The configs of one topic while a request changes them. The functions return the reason for a refusal.
 struct ConfigChange {
   // 0 means that the topic has no retention of its own.
@@ -53,14 +57,17 @@ struct ConfigChange {
 };
 
 struct ConfigEntry {
+  // These are values of Kafka's ConfigSource.
+  enum Source : std::int8_t { topic_source = 1, default_source = 5, group_source = 8 };
+
   std::string_view name;
   ConfigType config_type = ConfigType::text;
   std::string value;
   bool is_default = true;
   std::optional<std::string_view> documentation = {};
+  Source source_if_set = topic_source;
 
-  // Returns Kafka's ConfigSource: DEFAULT_CONFIG or DYNAMIC_TOPIC_CONFIG.
-  std::int8_t config_source() const { return is_default ? 5 : 1; }
+  std::int8_t config_source() const { return is_default ? default_source : source_if_set; }
 };
 
 // Some topic and broker configs are derived from these numbers.

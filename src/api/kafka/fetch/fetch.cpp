@@ -45,16 +45,6 @@ constexpr std::size_t read_ahead_bytes_min = 256 * 1024;
 // does not compete with the sending for a core (KA16).
 constexpr std::size_t sent_first_bytes_min = std::size_t{2} * 1024 * 1024;
 
-// Keeps the read's memory lease until the socket has taken the response. The lease is attached to the last
-// large chunk, because the connection copies small ones.
-void keep_until_sent(Chunks& response, Reservation lease) {
-  constexpr std::size_t large_chunk_bytes = 2048;
-  const auto last = std::find_if(response.all.rbegin(), response.all.rend(),
-                                 [](const Bytes& chunk) { return chunk.size() >= large_chunk_bytes; });
-  if (last == response.all.rend()) return;
-  *last = Bytes(std::make_shared<std::pair<Bytes, Reservation>>(*last, std::move(lease)), last->span());
-}
-
 std::uint64_t lag_after(const service::ReadResult& read) {
   std::uint64_t lag = 0;
   for (const service::PartitionResult& partition : read.partitions)

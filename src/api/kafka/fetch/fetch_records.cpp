@@ -48,6 +48,15 @@ Bytes empty_batch(Offset first, Offset next) {
   return Bytes::of(std::move(batch));
 }
 
+// The lease is attached to the last large chunk, because the connection copies small ones.
+void keep_until_sent(Chunks& response, Reservation lease) {
+  constexpr std::size_t large_chunk_bytes = 2048;
+  const auto last = std::find_if(response.all.rbegin(), response.all.rend(),
+                                 [](const Bytes& chunk) { return chunk.size() >= large_chunk_bytes; });
+  if (last == response.all.rend()) return;
+  *last = Bytes(std::make_shared<std::pair<Bytes, Reservation>>(*last, std::move(lease)), last->span());
+}
+
 class PlainBatch {
  public:
   explicit PlainBatch(StoredBatch stored) : stored_(std::move(stored)) {}

@@ -13,6 +13,7 @@
 
 #include "api/kafka/fetch/fetch_messages.hpp"
 #include "base/cost.hpp"
+#include "base/lifetime.hpp"
 #include "protocol/stored_batch.hpp"
 
 namespace bellwether::kafka {
@@ -23,6 +24,9 @@ constexpr std::int16_t first_version_with_empty_batches = 5;
 
 // Returns a batch without records that covers the offsets [first, next), like those left by compaction.
 Bytes empty_batch(Offset first, Offset next);
+
+// Keeps a read's memory lease until the socket has taken the response.
+void keep_until_sent(Chunks& response, Reservation lease);
 
 class PlainBatch;
 

@@ -1,37 +1,10 @@
 // Handles ConsumerGroupDescribe, which shows groups of the consumer protocol as they are stored.
 #include "api/kafka/authorized_operations.hpp"
+#include "api/kafka/groups/describe_messages.hpp"
 #include "api/kafka/groups/group_apis.hpp"
 
 namespace bellwether::kafka {
 namespace {
-
-struct ConsumerDescribeRequest {
-  std::vector<std::string_view> group_ids;
-  bool include_authorized_operations = false;
-
-  void fields(Wire& io) {
-    io.field(group_ids);
-    io.field(include_authorized_operations);
-  }
-  void prepare(std::int16_t) { remove_duplicates(group_ids); }
-};
-
-struct DescribedAssignment {
-  struct Topic : TopicTable::Indexes {
-    void fields(Wire& io) {
-      io.constant(topic->id);                      // topic_id
-      io.constant(std::string_view(topic->name));  // topic_name
-      io.field(partitions);
-    }
-  };
-  std::vector<Topic> topic_partitions;
-
-  DescribedAssignment(const TopicTable& topics, std::span<const PartitionId> partitions) {
-    for (TopicTable::Indexes& indexes : topics.by_topic(partitions))
-      topic_partitions.push_back({std::move(indexes)});
-  }
-  void fields(Wire& io) { io.field(topic_partitions); }
-};
 
 struct DescribedConsumer {
   MemberRecordPtr member;
@@ -47,37 +20,16 @@ struct DescribedConsumer {
     io.constant(member->client_host);
     io.constant(*member->names);
     io.constant(member->regex);
-    io.constant(DescribedAssignment(*topics, member->assigned_ids()));
-    io.constant(DescribedAssignment(*topics, member->target));
+    io.constant(DescribedAssignment(topics->by_topic(member->assigned_ids())));
+    io.constant(DescribedAssignment(topics->by_topic(member->target)));
     if (io.from(1)) io.constant(consumer_member_type);
   }
 };
 
-struct DescribedConsumerGroup {
-  std::string_view group_id;
-  Code error_code = Code::none;
-  std::optional<std::string_view> error_message = {};
-  std::string_view group_state = {};
-  std::int32_t group_epoch = 0;
-  std::string_view assignor_name = {};
-  std::vector<DescribedConsumer> members = {};
-  std::int32_t authorized_operations = operations::omitted;
-
-  void fields(Wire& io) {
-    io.field(error_code);
-    io.field(error_message);
-    io.field(group_id);
-    io.field(group_state);
-    io.field(group_epoch);
-    io.field(group_epoch);  // assignment_epoch
-    io.field(assignor_name);
-    io.field(members);
-    io.field(authorized_operations);
-  }
-};
+using DescribedConsumerGroup = DescribedGroup<DescribedConsumer>;
 
 struct GroupDescriber {
-  ConsumerDescribeRequest request;
+  GroupDescribeRequest request;
   // The error applies to all groups.
   Code error = Code::none;
   state::ConsumerGroups group_store;
@@ -131,7 +83,7 @@ struct GroupDescriber {
 };
 
 void describe_consumer_groups(const RuntimePtr& runtime, const ContextPtr& context,
-                              ConsumerDescribeRequest request) {
+                              GroupDescribeRequest request) {
   runtime->run([runtime, context, request = std::move(request)](const Coordinator* coordinator,
                                                                 const auto& group_store) mutable {
     Code error = coordinator == nullptr ? Code::not_coordinator : Code::none;
@@ -146,7 +98,7 @@ void describe_consumer_groups(const RuntimePtr& runtime, const ContextPtr& conte
 }  // namespace
 
 void add_consumer_describe(ApiTable& apis, const RuntimePtr& runtime) {
-  apis.add<ConsumerDescribeRequest>(
+  apis.add<GroupDescribeRequest>(
       {.api_key = 69, .name = "ConsumerGroupDescribe", .max_version = 1, .flexible_from = 0},
       std::bind_front(&describe_consumer_groups, runtime));
 }

@@ -24,19 +24,6 @@ ConsumerHeartbeatResponse check_fields(const ConsumerHeartbeatRequest& request) 
   return {};
 }
 
-ConsumerHeartbeatResponse check_subscription(const std::vector<std::string_view>& names,
-                                             const service::GrantPtr& grant) {
-  if (names.size() > limits::request_topics_max)
-    return {Code::invalid_request, "a consumer may subscribe to 2,000 topics by name"};
-  for (const std::string_view name : names) {
-    if (name.size() > limits::identifier_bytes_max)
-      return {Code::invalid_request, "the name of a subscribed topic is too long"};
-    if (!may_read_topic(grant, name))
-      return {Code::topic_authorization_failed, "the token may not read the topic " + printable(name)};
-  }
-  return {};
-}
-
 std::size_t hash_of_permissions(const service::GrantPtr& grant) {
   return grant ? std::hash<std::string>()(grant->rights()) : 0;
 }
@@ -53,13 +40,15 @@ class ConsumerHeartbeat : public std::enable_shared_from_this<ConsumerHeartbeat>
   void start() { runtime_->run(std::bind_front(&ConsumerHeartbeat::at_coordinator, shared_from_this())); }
 
  private:
-  ConsumerHeartbeatResponse check(const Coordinator* coordinator,
-                                  const state::ConsumerGroups& group_store) const {
+  ConsumerHeartbeatResponse check(Coordinator* coordinator, const state::ConsumerGroups& group_store) const {
     const Code code =
         request_.member_epoch > 0 && !request_.subscribed_topic_names && !request_.subscribed_topic_regex
             ? check_group_request(*context_, request_.group_id, coordinator)
             : check_membership(*context_, request_.group_id, coordinator, group_store);
     if (code != Code::none) return {code};
+    if (coordinator->kind_of(group_store, request_.group_id) == GroupKind::share)
+      return {Code::group_id_not_found,
+              "a share group has this name; use another group.id, or delete that group"};
     if (auto refusal = check_fields(request_); refusal.error_code != Code::none) return refusal;
     if (!request_.subscribed_topic_names || request_.member_epoch < 0) return {};
     return check_subscription(*request_.subscribed_topic_names, context_->grant());
@@ -133,6 +122,19 @@ class ConsumerHeartbeat : public std::enable_shared_from_this<ConsumerHeartbeat>
 };
 
 }  // namespace
+
+ConsumerHeartbeatResponse check_subscription(const std::vector<std::string_view>& names,
+                                             const service::GrantPtr& grant) {
+  if (names.size() > limits::request_topics_max)
+    return {Code::invalid_request, "a consumer may subscribe to 2,000 topics by name"};
+  for (const std::string_view name : names) {
+    if (name.size() > limits::identifier_bytes_max)
+      return {Code::invalid_request, "the name of a subscribed topic is too long"};
+    if (!may_read_topic(grant, name))
+      return {Code::topic_authorization_failed, "the token may not read the topic " + printable(name)};
+  }
+  return {};
+}
 
 void add_consumer_heartbeat(ApiTable& apis, const RuntimePtr& runtime) {
   apis.add<ConsumerHeartbeatRequest>(

@@ -72,6 +72,7 @@ struct ConsumerHeartbeatResponse {
   std::optional<std::string> error_message = {};
   std::int32_t member_epoch = 0;
   std::optional<std::vector<PartitionsByTopicId>> assignment = {};
+  std::int32_t interval_ms = heartbeat_interval_ms;
 
   void fields(Wire& io) {
     io.constant(std::int32_t{0});  // throttle_time_ms
@@ -81,7 +82,7 @@ struct ConsumerHeartbeatResponse {
     // restored cluster's large epoch for it.
     io.constant(std::optional<std::string>());  // member_id
     io.field(member_epoch);
-    io.constant(heartbeat_interval_ms);
+    io.field(interval_ms);
     // A byte says whether a nullable struct follows (KIP-893).
     io.constant(static_cast<std::int8_t>(assignment ? 1 : -1));
     if (!assignment) return;

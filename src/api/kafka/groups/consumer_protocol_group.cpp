@@ -4,6 +4,7 @@
 #include <set>
 #include <utility>
 
+#include "api/kafka/groups/subscription_size.hpp"
 #include "api/kafka/limits.hpp"
 
 namespace bellwether::kafka {
@@ -50,34 +51,6 @@ PartitionId newest_before_deletion(const MemberRecord& member, const TopicTable&
   }
   return has_deleted ? newest : any_partition;
 }
-
-// Adds up what counts for limits::group_bytes_max. Partitions do not, so new topics cannot make a group too large.
-class SubscriptionSize {
- public:
-  void add(const MemberRecord& member) {
-    constexpr std::size_t overhead_bytes = 128;
-    const auto [names, is_new] = names_bytes_.try_emplace(member.names.get(), 0);
-    if (is_new) {
-      for (const std::string& name : *member.names) names->second += name.size();
-      bytes_ += names->second + member.names->size() * sizeof(std::string);
-    }
-    listed_bytes_ += names->second;
-    bytes_ += overhead_bytes + member.member_id.size() +
-              (member.instance_id ? member.instance_id->size() : 0) + member.rack_id.size() +
-              member.client_id.size() + member.regex.size();
-  }
-
-  std::size_t bytes() const { return bytes_; }
-  bool is_allowed() const {
-    return bytes_ <= limits::group_bytes_max && listed_bytes_ <= limits::described_bytes_max;
-  }
-
- private:
-  std::map<const void*, std::size_t> names_bytes_;
-  std::size_t bytes_ = 0;
-  // A description of the group repeats the shared names for each member.
-  std::size_t listed_bytes_ = 0;
-};
 
 bool has_same_subscription(const MemberRecord& one, const MemberRecord& other) {
   return one.names == other.names && one.regex == other.regex && one.assignor == other.assignor;
@@ -208,7 +181,7 @@ MemberRecord ConsumerProtocolGroup::updated(const MemberRecord* known,
     next.client_host = request.client_host;
     next.regex.clear();
     next.assignor.clear();
-    if (!request.subscribed_topic_names) next.names = shared_names({});
+    if (!request.subscribed_topic_names) next.names = share_equal_names(members_, {});
   }
   next.has_left = request.member_epoch == ConsumerHeartbeatRequest::static_leave_epoch;
   // A consumer unsubscribes while it closes, which must not cost a static member its partitions.
@@ -216,17 +189,9 @@ MemberRecord ConsumerProtocolGroup::updated(const MemberRecord* known,
   if (request.rebalance_timeout_ms >= 0) next.rebalance_timeout_ms = request.rebalance_timeout_ms;
   if (request.server_assignor) next.assignor = *request.server_assignor;
   if (request.subscribed_topic_regex) next.regex = *request.subscribed_topic_regex;
-  if (request.subscribed_topic_names) next.names = shared_names(*request.subscribed_topic_names);
+  if (request.subscribed_topic_names)
+    next.names = share_equal_names(members_, *request.subscribed_topic_names);
   return next;
-}
-
-SubscribedNames ConsumerProtocolGroup::shared_names(const std::vector<std::string_view>& names) const {
-  std::set<const void*> compared;
-  for (const auto& [id, member] : members_) {
-    const SubscribedNames& known = member.record->names;
-    if (compared.insert(known.get()).second && std::ranges::equal(*known, names)) return known;
-  }
-  return std::make_shared<const std::vector<std::string>>(names.begin(), names.end());
 }
 
 // Returns false if the group would become too large.
@@ -532,10 +497,7 @@ std::optional<ConsumerProtocolGroup::Write> ConsumerProtocolGroup::take_write() 
   liveness_.record(environment_.now);
   for (const auto& [id, member] : members_) in_flight_->group.silences_ms.push_back(liveness_.silence_of(id));
   std::string terms = encode_group_record(in_flight_->group);
-  // The clock advances in steps, so a group may use up what it has not written during the last one.
-  const std::uint64_t earliest = environment_.now - std::min(environment_.now, GroupEnvironment::step_ms_max);
-  next_write_at_ =
-      std::max(next_write_at_, earliest) + terms.size() * 1'000 / limits::group_written_bytes_per_s_max;
+  next_write_at_ = environment_.next_write_after(next_write_at_, terms.size());
   return Write{stored_.generation,
                {in_flight_->generation, static_cast<std::uint32_t>(members_.size()), protocol_type(),
                 std::move(terms)}};

@@ -104,7 +104,6 @@ class ConsumerProtocolGroup final : public CoordinatedGroup {
   ConsumerHeartbeatResponse check_sender(const ConsumerHeartbeatRequest& request, const MemberRecord* known,
                                          const Heartbeat& heartbeat) const;
   MemberRecord updated(const MemberRecord* known, const ConsumerHeartbeatRequest& request) const;
-  SubscribedNames shared_names(const std::vector<std::string_view>& names) const;
   bool make_space_for(const MemberRecord& next, const MemberRecord* replaced);
   Member& enter(Members::iterator known, const MemberRecord& next);
   void follow_subscription(Member& member, const MemberRecord& next, const RegexMatchPtr& match);

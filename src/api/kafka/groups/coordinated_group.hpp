@@ -15,6 +15,8 @@
 
 namespace bellwether::kafka {
 
+class ShareHost;
+
 // The state that the groups share with their coordinator.
 struct GroupEnvironment {
   // The clock advances in steps of at most this size, and lags by up to one. So timeouts are one step longer.
@@ -27,7 +29,7 @@ struct GroupEnvironment {
   // together share one rebalance.
   std::uint64_t initial_rebalance_delay_ms = 0;
   CountPartitions count_partitions = {};
-  // Only groups of the consumer protocol use the next five.
+  // Classic groups do not use the next five.
   std::string cluster_id = {};
   // Clients still have the epochs that a restore has lost, so a group's epochs begin here (GC4).
   std::int32_t first_group_epoch = 0;
@@ -35,6 +37,11 @@ struct GroupEnvironment {
   std::function<TopicTablePtr()> topics = {};
   // A group's last commit in flight has ended, so the runtime has to call Coordinator::resume_writing() soon.
   std::function<void(const std::string& group_id)> on_commits_done = {};
+  // Only share groups use the host, and they count here what they hold together (api/kafka/limits.hpp).
+  std::shared_ptr<ShareHost> share_host = {};
+  std::size_t share_sessions = 0;
+  std::size_t share_session_partitions = 0;
+  std::size_t share_window_records = 0;
   // A response may start the connection's next request, so responses are deferred to the end of the step.
   std::deque<std::function<void()>> responses = {};
 
@@ -42,6 +49,12 @@ struct GroupEnvironment {
     return now + static_cast<std::uint64_t>(std::max(timeout_ms, 0)) + step_ms_max;
   }
 
+  // Returns when a group may next store its members, after a write of this size that was allowed from `allowed_at` on.
+  // The clock advances in steps, so a group may use up what it has not written during the last one.
+  std::uint64_t next_write_after(std::uint64_t allowed_at, std::size_t bytes) const {
+    return std::max(allowed_at, now - std::min(now, step_ms_max)) +
+           bytes * 1'000 / limits::group_written_bytes_per_s_max;
+  }
   template <typename Respond, typename Response>
   void defer(Respond respond, Response response) {
     responses.emplace_back([respond = std::move(respond), response = std::move(response)]() mutable {
@@ -50,12 +63,26 @@ struct GroupEnvironment {
   }
 };
 
+// This is the state of a partition in a share group, as a committed offset (QU3).
+struct StoredStart {
+  // A command needs this much for a start besides its metadata.
+  static constexpr std::size_t head_bytes = 16;
+  // A write that has failed for lack of space is retried after this time.
+  static constexpr std::uint64_t retry_ms = 1'000;
+
+  PartitionId partition{};
+  Offset offset = 0;
+  std::string metadata = {};
+};
+
 class CoordinatedGroup {
  public:
   // Replaces the stored metadata of the generation `replaces`.
   struct Write {
     std::uint32_t replaces = 0;
     state::GroupAssignment assignment;
+    // If a share group lists any starts here, they are stored instead of the assignment.
+    std::vector<StoredStart> starts = {};
   };
 
   virtual ~CoordinatedGroup() = default;
@@ -68,7 +95,11 @@ class CoordinatedGroup {
   virtual void rewrite() = 0;
   // Returns the next metadata to store. Returns nullopt until on_stored() has confirmed the previous write.
   virtual std::optional<Write> take_write() = 0;
+  // If this function returns false after a successful write, the group is dropped instead of getting on_stored().
+  virtual bool can_continue_after_write() const { return true; }
   virtual void on_stored() = 0;
+  // The write was refused for lack of space. Returns false if the group has to be dropped.
+  virtual bool on_no_space() { return false; }
   // Fails all pending requests with this code. The group must not be used afterwards.
   virtual void fail_pending(Code code) = 0;
 

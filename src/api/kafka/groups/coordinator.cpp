@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "api/kafka/limits.hpp"
+#include "api/kafka/share/share_group.hpp"
 #include "service/waiting_clients.hpp"
 
 namespace bellwether::kafka {
@@ -18,6 +19,13 @@ command::StoreAssignment Coordinator::Write::command() const {
   return {group_id, terms, generation, members, protocol_type, encoded_members};
 }
 
+command::CommitOffsets Coordinator::Write::starts_command() const {
+  command::CommitOffsets commit{.reader = group_id, .places = {}, .terms = terms};
+  for (const StoredStart& start : starts)
+    commit.places.push_back({start.partition, start.offset, start.metadata});
+  return commit;
+}
+
 // ---- loaded groups
 
 // Returns end() if the group is not loaded and has no members in the store.
@@ -30,6 +38,10 @@ Coordinator::Groups::iterator Coordinator::find(const state::ConsumerGroups& gro
     drop(loaded);
   }
   if (stored == nullptr || stored->members() == 0) return groups_.end();
+  if (stored->is_share()) {
+    const auto loaded = load(group_store, group_id, GroupProtocol::share);
+    return refresh(loaded), loaded;
+  }
   const auto loaded = load(group_store, group_id,
                            uses_consumer_protocol(stored) ? GroupProtocol::consumer : GroupProtocol::classic);
   for (const std::string& client : service::waiting_clients_of(*stored))
@@ -43,7 +55,10 @@ Coordinator::Groups::iterator Coordinator::load(const state::ConsumerGroups& gro
   const state::ConsumerGroup* stored = group_store.find(group_id);
   const state::GroupAssignment* metadata = stored != nullptr ? stored->assignment().get() : nullptr;
   const auto loaded = groups_.try_emplace(std::string(group_id)).first;
-  if (protocol == GroupProtocol::consumer) {
+  if (protocol == GroupProtocol::share) {
+    loaded->second.group =
+        std::make_unique<ShareGroup>(environment_, loaded->first, metadata, group_store.configs_of(group_id));
+  } else if (protocol == GroupProtocol::consumer) {
     loaded->second.group = std::make_unique<ConsumerProtocolGroup>(environment_, loaded->first, metadata);
   } else {
     loaded->second.group = std::make_unique<ClassicGroup>(environment_, metadata);
@@ -60,6 +75,7 @@ bool Coordinator::is_of_other_protocol(Groups::iterator loaded, GroupProtocol pr
 Coordinator::Groups::iterator Coordinator::find_or_create(const state::ConsumerGroups& group_store,
                                                           std::string_view group_id, GroupProtocol protocol) {
   if (const auto loaded = find(group_store, group_id); loaded != groups_.end()) {
+    if (as<ShareGroup>(loaded) != nullptr) return groups_.end();
     if (!is_of_other_protocol(loaded, protocol)) return loaded;
     if (loaded->second.group->has_members() || loaded->second.group->is_writing()) return groups_.end();
     drop(loaded);
@@ -118,7 +134,7 @@ bool Coordinator::must_wait(const state::ConsumerGroups& group_store, std::strin
 // Existing members may exceed the limit for new ones, or a full coordinator could complete no rebalance.
 void Coordinator::join(const state::ConsumerGroups& group_store, const JoinGroupRequest& request,
                        PendingJoin pending) {
-  const bool is_full = bytes_ >= limits::active_group_bytes_max * (request.member.member_id.empty() ? 1 : 2);
+  const bool is_full = !has_space_for_members(request.member.member_id.empty());
   const auto loaded =
       is_full ? groups_.end() : find_or_create(group_store, request.group_id, GroupProtocol::classic);
   if (loaded == groups_.end())
@@ -150,7 +166,7 @@ void Coordinator::heartbeat(const state::ConsumerGroups& group_store, const Cons
                             ConsumerProtocolGroup::Respond respond) {
   const bool may_grow =
       request.member_epoch >= 0 && (request.subscribed_topic_names || request.subscribed_topic_regex);
-  if (may_grow && bytes_ >= limits::active_group_bytes_max * (request.is_join() ? 1 : 2))
+  if (may_grow && !has_space_for_members(request.is_join()))
     return environment_.defer(std::move(respond),
                               ConsumerHeartbeatResponse{Code::coordinator_not_available,
                                                         "the active groups have reached their memory limit"});
@@ -204,6 +220,30 @@ const CoordinatedGroup* Coordinator::find_with_members(const state::ConsumerGrou
                                                                         : nullptr;
 }
 
+GroupKind Coordinator::kind_of(const state::ConsumerGroups& group_store, std::string_view group_id) {
+  if (const state::ConsumerGroup* stored = group_store.find(group_id))
+    return stored->is_share() ? GroupKind::share : GroupKind::consumer;
+  const auto loaded = find(group_store, group_id);
+  if (loaded == groups_.end()) return GroupKind::none;
+  return as<ShareGroup>(loaded) != nullptr ? GroupKind::share : GroupKind::consumer;
+}
+
+bool Coordinator::with_share_group(const state::ConsumerGroups& group_store, std::string_view group_id,
+                                   IfAbsent if_absent, const std::function<void(ShareGroup&)>& use) {
+  auto loaded = find(group_store, group_id);
+  if (loaded == groups_.end() && if_absent != IfAbsent::fail && groups_.size() < limits::active_groups_max) {
+    const state::ConsumerGroup* stored = group_store.find(group_id);
+    if (stored == nullptr ? if_absent == IfAbsent::create : stored->is_share())
+      loaded = load(group_store, group_id, GroupProtocol::share);
+  }
+  auto* group = as<ShareGroup>(loaded);
+  if (group == nullptr) return false;
+  group->follow_configs(group_store.configs_of(group_id));
+  use(*group);
+  refresh(loaded);
+  return true;
+}
+
 // ---- time and the store
 
 void Coordinator::advance(std::uint64_t elapsed_ms) {
@@ -254,7 +294,10 @@ std::optional<Coordinator::Write> Coordinator::take_write() {
     for (const auto& [client, until] : loaded->second.waiting) clients.push_back(client);
     if (write->assignment.members > 0)
       service::append_waiting_clients(write->assignment.encoded_members, clients);
-    return Write{loaded->first, {write->replaces, epoch_}, std::move(write->assignment)};
+    return Write{loaded->first,
+                 {write->replaces, epoch_, as<ShareGroup>(loaded) != nullptr},
+                 std::move(write->assignment),
+                 std::move(write->starts)};
   }
   return std::nullopt;
 }
@@ -263,9 +306,15 @@ std::optional<Coordinator::Write> Coordinator::take_write() {
 void Coordinator::on_written(std::string_view group_id, bool is_stored) {
   if (has_resigned_) return;
   const auto loaded = groups_.find(group_id);
-  if (!is_stored) return drop(loaded);
+  if (!is_stored || !loaded->second.group->can_continue_after_write()) return drop(loaded);
   loaded->second.group->on_stored();
   refresh(loaded);
+}
+
+void Coordinator::on_no_space(std::string_view group_id) {
+  if (has_resigned_) return;
+  const auto loaded = groups_.find(group_id);
+  loaded->second.group->on_no_space() ? refresh(loaded) : drop(loaded);
 }
 
 std::optional<Coordinator::AssignorJob> Coordinator::take_assignor_job() {

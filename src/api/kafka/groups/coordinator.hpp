@@ -1,4 +1,4 @@
-// api/kafka/groups/coordinator.hpp: all consumer groups of one leadership, as a state machine without I/O (KA7). It
+// api/kafka/groups/coordinator.hpp: all groups of one leadership, as a state machine without I/O (KA7). It
 // keeps the groups with members in memory, and loads any other group on demand. After any failure a group is
 // dropped and resumes from the store, just as after a leader change.
 // Bounds:  api/kafka/limits.hpp.
@@ -25,18 +25,24 @@
 
 namespace bellwether::kafka {
 
-enum class GroupProtocol { classic, consumer };
+class ShareGroup;
+
+enum class GroupProtocol { classic, consumer, share };
+enum class GroupKind : std::uint8_t { none, consumer, share };
 
 // Each `group_store` must include all commits before this leadership, and each Write passed to on_written().
 class Coordinator {
  public:
-  // The result of command() has views into its Write.
+  // The commands have views into their Write.
   struct Write {
     std::string group_id;
     command::GroupFence terms;
     state::GroupAssignment assignment;
+    std::vector<StoredStart> starts = {};
 
+    // The first command applies if there are no starts, and otherwise the second.
     command::StoreAssignment command() const;
+    command::CommitOffsets starts_command() const;
   };
 
   struct AssignorJob {
@@ -67,6 +73,16 @@ class Coordinator {
   // Returns null unless the group has members of the consumer protocol. Their commits go to ConsumerProtocolGroup::admit().
   ConsumerProtocolGroup* find_consumer_group(const state::ConsumerGroups& group_store,
                                              std::string_view group_id);
+  // A request for a group of the other kind has to be refused before it gets to any other function (QU1).
+  GroupKind kind_of(const state::ConsumerGroups& group_store, std::string_view group_id);
+  // This says what happens to a group that is neither in memory nor has members.
+  enum class IfAbsent : std::uint8_t { fail, load, create };
+  // Calls `use` with the share group, or returns false. `use` must not call the coordinator.
+  bool with_share_group(const state::ConsumerGroups& group_store, std::string_view group_id,
+                        IfAbsent if_absent, const std::function<void(ShareGroup&)>& use);
+  bool has_space_for_members(bool are_new) const {
+    return bytes_ < limits::active_group_bytes_max * (are_new ? 1 : 2);
+  }
   // Returns null if the group has no members. The pointer is valid until the next call.
   const CoordinatedGroup* find_with_members(const state::ConsumerGroups& group_store,
                                             std::string_view group_id);
@@ -97,6 +113,8 @@ class Coordinator {
   bool work();
   std::optional<Write> take_write();
   void on_written(std::string_view group_id, bool is_stored);
+  // This call takes the place of on_written() if the write is known to have been refused for lack of space.
+  void on_no_space(std::string_view group_id);
   void resume_writing(const std::string& group_id) { writers_.push_back(group_id); }
   std::optional<AssignorJob> take_assignor_job();
   void on_assigned(const AssignorJob& job, Targets targets);

@@ -7,6 +7,8 @@
 
 #include "api/kafka/cluster_view.hpp"
 #include "api/kafka/groups/member_ids.hpp"
+#include "api/kafka/share/node_share_host.hpp"
+#include "api/kafka/share/share_group.hpp"
 #include "api/kafka/shared_messages.hpp"
 #include "base/printable.hpp"
 #include "base/random_name.hpp"
@@ -59,6 +61,7 @@ std::vector<PartitionId> partitions_owned_by(const MemberRecord& member) {
 
 state::TopicsView::Assignment assignment_of(const state::ConsumerGroup& group) {
   const state::GroupAssignment& stored = *group.assignment();
+  if (group.is_share()) return {.topics = decode_share_record(&stored).names_in_use()};
   state::TopicsView::Assignment assignment;
   if (uses_consumer_protocol(&group)) {
     const GroupRecord record = decode_group_record(stored.encoded_members);
@@ -90,6 +93,22 @@ std::vector<service::GroupMember> consumer_members(const state::GroupAssignment&
   return members;
 }
 
+std::vector<service::GroupMember> share_members(const state::GroupAssignment& stored,
+                                                const TopicTable& topics, std::chrono::milliseconds session) {
+  std::vector<service::GroupMember> members;
+  const ShareGroupRecord record = decode_share_record(&stored);
+  for (const MemberRecordPtr& member : record.group.members) {
+    members.push_back({member->member_id,
+                       {},
+                       member->client_id,
+                       member->client_host,
+                       static_cast<std::uint64_t>(session.count())});
+    for (auto& [topic, indexes] : share_assignment(*member, record.topics, topics))
+      members.back().assigned.push_back({topic->name, std::move(indexes)});
+  }
+  return members;
+}
+
 // A restore raises the leader epoch by the clock (state/epochs.hpp). After one by an older release, only the number of
 // restores tells how far to skip.
 std::int32_t first_group_epoch(std::size_t restores, std::uint32_t leader_epoch) {
@@ -111,11 +130,14 @@ CoordinatorRuntime::CoordinatorRuntime(service::Service& service, const asio::an
 CoordinatorRuntime::Decode CoordinatorRuntime::members_of(const state::ConsumerGroup& group) const {
   const CoordinatedGroup* loaded = coordinator_ ? coordinator_->find_loaded(group.name()) : nullptr;
   auto left_ms = loaded != nullptr ? loaded->sessions_left_ms() : std::map<std::string, std::uint64_t>();
-  const TopicTablePtr table = uses_consumer_protocol(&group) ? topics() : nullptr;
-  return [assignment = group.assignment(), left_ms = std::move(left_ms), table,
-          session = consumer_session_timeout_] {
+  const TopicTablePtr table = group.is_share() || uses_consumer_protocol(&group) ? topics() : nullptr;
+  const auto decode = group.is_share() ? share_members : consumer_members;
+  const auto session = group.is_share()
+                           ? std::chrono::milliseconds(ShareSettings(group.configs()).session_timeout_ms)
+                           : consumer_session_timeout_;
+  return [assignment = group.assignment(), left_ms = std::move(left_ms), table, decode, session] {
     if (!assignment) return std::vector<service::GroupMember>();
-    auto members = table ? consumer_members(*assignment, *table, session) : classic_members(*assignment);
+    auto members = table ? decode(*assignment, *table, session) : classic_members(*assignment);
     for (service::GroupMember& member : members) {
       if (const auto left = left_ms.find(member.id); left != left_ms.end())
         member.expires_in_ms = std::min(left->second, member.session_timeout_ms);
@@ -125,6 +147,14 @@ CoordinatorRuntime::Decode CoordinatorRuntime::members_of(const state::ConsumerG
 }
 
 state::TopicsView::AssignedTopics CoordinatorRuntime::assigned_topics() const { return assignment_of; }
+
+std::optional<std::map<PartitionId, std::uint32_t>> CoordinatorRuntime::locked_records(
+    std::string_view group) const {
+  if (!coordinator_) return std::nullopt;
+  const auto* loaded = dynamic_cast<const ShareGroup*>(coordinator_->find_loaded(group));
+  return loaded != nullptr && loaded->is_open() ? loaded->queue().locked_records()
+                                                : std::map<PartitionId, std::uint32_t>();
+}
 
 TopicTablePtr CoordinatorRuntime::topics() const {
   const state::Topics& topics = service_.logs()->logs();
@@ -210,7 +240,8 @@ void CoordinatorRuntime::start_coordinator(std::uint32_t epoch) {
       .first_group_epoch = first_group_epoch(status.former.size(), epoch),
       .consumer_session_ms = static_cast<std::int32_t>(consumer_session_timeout_.count()),
       .topics = [this] { return topics(); },
-      .on_commits_done = std::move(on_commits_done)};
+      .on_commits_done = std::move(on_commits_done),
+      .share_host = make_share_host(*this, service_, timer_.get_executor())};
   coordinator_ = std::make_shared<Coordinator>(epoch, std::move(environment));
   advanced_at_ = Clock::now();
   load_groups();
@@ -332,22 +363,28 @@ void CoordinatorRuntime::assign(const Coordinator::AssignorJob& job) {
 }
 
 void CoordinatorRuntime::store(const Coordinator::Write& write) {
-  auto done = [weak = weak_from_this(), writer = std::weak_ptr(coordinator_),
-               group_id = write.group_id](const tl::expected<Outcome, ErrorAnswer>& outcome) {
+  auto done = [weak = weak_from_this(), writer = std::weak_ptr(coordinator_), group_id = write.group_id,
+               what = write.starts.empty() ? "rebalance"
+                                           : "progress"](const tl::expected<Outcome, ErrorAnswer>& outcome) {
     const auto self = weak.lock();
     if (!self || !self->coordinator_ || self->coordinator_ != writer.lock()) return;
     const bool is_stored = outcome && outcome->failures.empty();
     std::string warning = outcome ? "" : outcome.error().message;
-    if (outcome && !is_stored && outcome->failures.front().why == FailedOperation::Why::groups_full)
+    const bool is_table_full =
+        outcome && !is_stored && outcome->failures.front().why == FailedOperation::Why::groups_full;
+    const bool lacks_space = is_table_full || (!outcome && outcome.error().code == ErrorCode::disk_full);
+    if (is_table_full)
       warning = "groups with active consumers have reached the limit for groups (docs/limits.md)";
     // Clients are not told the reason and retry at once, so each cause is logged once.
     if (!warning.empty() && warning != self->last_warning_)
-      self->service_.warn("the group " + printable(group_id) + " cannot store its rebalance: " + warning);
+      self->service_.warn("the group " + printable(group_id) + " cannot store its " + what + ": " + warning);
     self->last_warning_ = std::move(warning);
-    self->coordinator_->on_written(group_id, is_stored);
+    lacks_space ? self->coordinator_->on_no_space(group_id)
+                : self->coordinator_->on_written(group_id, is_stored);
     self->schedule_turn();
   };
-  service_.store()->run(write.command(), service::own_work, std::move(done));
+  service_.store()->run(write.starts.empty() ? command::Command(write.command()) : write.starts_command(),
+                        service::own_work, std::move(done));
 }
 
 }  // namespace bellwether::kafka

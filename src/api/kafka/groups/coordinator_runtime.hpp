@@ -42,13 +42,14 @@ class CoordinatorRuntime : public service::GroupMembers,
 
   Decode members_of(const state::ConsumerGroup& group) const override;
   state::TopicsView::AssignedTopics assigned_topics() const override;
+  std::optional<std::map<PartitionId, std::uint32_t>> locked_records(std::string_view group) const override;
   TopicTablePtr topics() const;
+  state::ConsumerGroups group_store() const;
 
  private:
   using Clock = std::chrono::steady_clock;
 
   std::int32_t own_epoch() const;
-  state::ConsumerGroups group_store() const;
   void follow_leadership();
   void load();
   void start_coordinator(std::uint32_t epoch);

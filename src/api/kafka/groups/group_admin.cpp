@@ -80,9 +80,9 @@ ListGroupsResponse listed_groups(const ListGroupsRequest& request,
   ListGroupsResponse response{.groups = rebalancing};
   group_store.visit([&](const state::ConsumerGroup& stored) {
     if (std::ranges::binary_search(rebalancing, stored.name(), {}, &ListedGroup::group_id)) return;
-    response.groups.push_back({stored.name(), std::string(protocol_type_of(stored)),
-                               stored.members() > 0 ? "Stable" : "Empty",
-                               group_type_name(!uses_consumer_protocol(&stored))});
+    response.groups.push_back(
+        {stored.name(), std::string(protocol_type_of(stored)), stored.members() > 0 ? "Stable" : "Empty",
+         stored.is_share() ? "share" : group_type_name(!uses_consumer_protocol(&stored))});
   });
   std::erase_if(response.groups, [&](const ListedGroup& group) {
     return !passes(request.states_filter, group.group_state) ||
@@ -178,7 +178,7 @@ DescribeGroupsResponse::Group described_group(std::string_view group_id, Coordin
   const auto* group = dynamic_cast<const ClassicGroup*>(coordinator.find_with_members(group_store, group_id));
   if (group == nullptr) {
     const state::ConsumerGroup* stored = group_store.find(group_id);
-    if (stored == nullptr || uses_consumer_protocol(stored))
+    if (stored == nullptr || stored->is_share() || uses_consumer_protocol(stored))
       return {.group_id = group_id, .group_state = "Dead"};
     std::string protocol_type(protocol_type_of(*stored));
     return {.group_id = group_id, .group_state = "Empty", .protocol_type = std::move(protocol_type)};

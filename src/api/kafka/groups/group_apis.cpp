@@ -8,6 +8,7 @@
 
 #include "api/kafka/cluster_view.hpp"
 #include "api/kafka/limits.hpp"
+#include "api/kafka/share/share_record.hpp"
 #include "api/kafka/transaction_apis.hpp"
 #include "base/printable.hpp"
 #include "service/topic_service.hpp"
@@ -18,7 +19,7 @@ namespace {
 constexpr std::string_view no_leader_text = "this member knows no leader at the moment";
 
 struct FindCoordinatorRequest {
-  // The remaining key type is that of share groups.
+  // Only Kafka's brokers use the remaining key type, for the state of share groups.
   static constexpr std::int8_t group_key_type = 0;
   static constexpr std::int8_t transaction_key_type = 1;
 
@@ -181,6 +182,11 @@ void join_group(const RuntimePtr& runtime, const ContextPtr& context, JoinGroupR
   runtime->run([context, request = std::move(request)](Coordinator* coordinator, const auto& group_store) {
     const Code code = check_membership(*context, request.group_id, coordinator, group_store);
     if (code != Code::none) return context->respond(JoinGroupResponse{code});
+    if (coordinator->kind_of(group_store, request.group_id) == GroupKind::share) {
+      context->warn("cannot join " + printable(request.group_id) +
+                    " as a consumer, because it is a share group");
+      return context->respond(JoinGroupResponse{Code::inconsistent_group_protocol});
+    }
     const std::string why = why_join_waits(*context, request.group_id, GroupProtocol::classic, request.member,
                                            *coordinator, group_store);
     if (!why.empty())
@@ -255,6 +261,13 @@ Code check_membership(RequestContext& context, std::string_view group_id, const 
   if (stored == nullptr || stored->members() == 0 ||
       may_use_group(context.grant(), stored, context.service().logs()->logs()))
     return Code::none;
+  if (stored->is_share()) {
+    for (const std::string& name : decode_share_record(stored->assignment().get()).names_in_use()) {
+      if (!may_read_topic(context.grant(), name))
+        return refuse_group(context, group_id, name, "which the group's members read");
+    }
+    return Code::none;
+  }
   // Only the members of another protocol type can decode their subscriptions.
   const std::string& members = stored->assignment()->encoded_members;
   if (!uses_consumer_protocol(stored) && stored->assignment()->protocol_type != "consumer")

@@ -52,6 +52,10 @@ Code check_membership(RequestContext& context, std::string_view group_id, const 
 bool may_use_group(const service::GrantPtr& grant, const state::ConsumerGroup* stored,
                    const state::Topics& topics);
 bool may_read_topic(const service::GrantPtr& grant, std::string_view name);
+// Returns the response that refuses a heartbeat with these topics, or one without an error.
+ConsumerHeartbeatResponse check_subscription(const std::vector<std::string_view>& names,
+                                             const service::GrantPtr& grant);
+
 // Returns why the client cannot join the group with this protocol yet (GC8), or an empty text.
 std::string why_join_waits(const RequestContext& context, std::string_view group_id, GroupProtocol protocol,
                            const MemberIdentity& member, Coordinator& coordinator,

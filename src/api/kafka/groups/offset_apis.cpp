@@ -107,6 +107,8 @@ Code code_of_commit(const tl::expected<Outcome, ErrorAnswer>& outcome) {
       return Code::none;
     case Why::has_members:
       return Code::unknown_member_id;
+    case Why::other_kind:
+      return Code::group_id_not_found;
     case Why::groups_full:
       return Code::invalid_commit_offset_size;
     default:
@@ -308,6 +310,8 @@ void commit_offsets(const RuntimePtr& runtime, const ContextPtr& context,
       const Code code = is_from_outside ? check_group_access(*context, request->group_id, coordinator, groups)
                                         : check_group_request(*context, request->group_id, coordinator);
       if (code != Code::none) return refuse_commit(context, request, code);
+      if (coordinator->kind_of(groups, request->group_id) == GroupKind::share)
+        return refuse_commit(context, request, Code::group_id_not_found);
       ConsumerProtocolGroup* group = coordinator->find_consumer_group(groups, request->group_id);
       if (group != nullptr && request->generation_id >= 0)
         return commit_in_turn(context, request, *group, coordinator->epoch());
@@ -400,6 +404,8 @@ void delete_at_coordinator(const RuntimePtr& runtime, const ContextPtr& context,
                            Coordinator* coordinator, const state::ConsumerGroups& groups) {
   const Code code = check_group_request(*context, request->group_id, coordinator);
   if (code != Code::none) return context->respond(OffsetDeleteResponse{code});
+  if (coordinator->kind_of(groups, request->group_id) == GroupKind::share)
+    return context->respond(OffsetDeleteResponse{Code::group_id_not_found});
   const CoordinatedGroup* group = coordinator->find_with_members(groups, request->group_id);
   if (group == nullptr)
     return delete_unsubscribed(context, *request, {.epoch = coordinator->epoch()}, {},
@@ -527,6 +533,7 @@ void respond_with_offsets(const ContextPtr& context, OffsetFetchRequest request,
       if (!seen.insert(group.group_id).second) continue;
       const Code group_error = command::is_group_name(group.group_id) ? code : Code::invalid_group_id;
       const state::ConsumerGroup* stored = groups.find(group.group_id);
+      if (stored != nullptr && stored->is_share()) stored = nullptr;
       FetchedOffsets offsets = group.topics ? requested_offsets_of(group, group_error, stored, topics, grant)
                                : stored     ? all_offsets_of(*stored, topics, grant)
                                             : FetchedOffsets();

@@ -1,0 +1,383 @@
+// Handles ShareFetch and ShareAcknowledge (QU6, QU7, QU9, QU10).
+//
+//   acknowledge ──▶ store or confirm ──▶ wait for a claim ──▶ read ──▶ lock ──▶ respond
+//                                               ▲── too few bytes, or no record ─┘
+#include <algorithm>
+#include <asio/post.hpp>
+
+#include "api/kafka/fetch/delayed_fetches.hpp"
+#include "api/kafka/fetch/fetch_fairness.hpp"
+#include "api/kafka/fetch/fetch_records.hpp"
+#include "api/kafka/share/share_apis.hpp"
+#include "api/kafka/share/share_group.hpp"
+
+namespace bellwether::kafka {
+namespace {
+
+// All share requests of a node have this state in common.
+struct AllShareFetches {
+  RuntimePtr runtime;
+  std::shared_ptr<DelayedFetches> delayed;
+  PlainBatches plain_batches = {};
+};
+
+// A node that stops or has lost its majority has no coordinator, so closing its connections ends no attempt (QU6).
+void close_share_sessions(const RuntimePtr& runtime, const std::shared_ptr<Client>& client) {
+  for (const std::string& group_id : client->share_groups) {
+    runtime->post([group_id, client](Coordinator* coordinator, const state::ConsumerGroups& group_store) {
+      if (coordinator == nullptr) return;
+      coordinator->with_share_group(group_store, group_id, Coordinator::IfAbsent::fail,
+                                    [&](ShareGroup& group) { group.on_disconnect(client.get()); });
+    });
+  }
+}
+
+// Looks up the partitions of a sorted list, and each of their topics only once.
+class SharePartitionFinder {
+ public:
+  // The queue is null if there is no such share group.
+  SharePartitionFinder(const RequestContext& context, const ShareQueue* queue)
+      : context_(context), queue_(queue) {}
+
+  tl::expected<PartitionId, Code> operator()(const NamedPartition& name) {
+    if (std::exchange(topic_id_, name.topic_id) != name.topic_id) {
+      topic_ = find_topic(context_.service().logs()->logs(), name.topic_id);
+      may_read_ = topic_ != nullptr && may_read_topic(context_.grant(), topic_->name);
+    }
+    if (topic_ == nullptr) return tl::unexpected(Code::unknown_topic_id);
+    if (!may_read_) return tl::unexpected(Code::topic_authorization_failed);
+    const auto id = find_partition(topic_, name.index);
+    if (!id || queue_ == nullptr || !queue_->has_start(*id))
+      return tl::unexpected(Code::unknown_topic_or_partition);
+    return *id;
+  }
+
+ private:
+  const RequestContext& context_;
+  const ShareQueue* queue_;
+  std::optional<Uuid> topic_id_;
+  const state::Topic* topic_ = nullptr;
+  bool may_read_ = false;
+};
+
+class ShareFetch final : public DelayedFetch, public std::enable_shared_from_this<ShareFetch> {
+ public:
+  ShareFetch(ContextPtr context, ShareRequest request, AllShareFetches& all)
+      : context_(std::move(context)), request_(std::move(request)), all_(all) {}
+
+  void start() {
+    if (service::refuse(context_->grant(), access::Right::read))
+      return refuse(Code::group_authorization_failed);
+    if (!command::is_group_name(request_.group_id) || request_.member_id.empty() ||
+        request_.member_id.size() > limits::identifier_bytes_max)
+      return refuse(Code::invalid_request);
+    if (opens() && !request_.is_fetch) return refuse(Code::invalid_share_session_epoch);
+    if (opens() && request_.has_acknowledgements()) return refuse(Code::invalid_request);
+    all_.runtime->run(std::bind_front(&ShareFetch::at_coordinator, shared_from_this()));
+  }
+
+  void wake() override {
+    if (!position_) return;
+    step_.begin();
+    all_.delayed->remove(*position_);
+    position_.reset();
+    is_due_ = true;
+    if (more_bytes_) return ask_for_claim();
+    if (waiter_ != 0) in_group([this](ShareGroup& group) { group.queue().end_wait(waiter_); });
+  }
+  std::size_t cost() const override { return partitions_per_wake; }
+  bool has_leader_changed() const override { return !topics_.leadership().is_here(); }
+
+ private:
+  using Claim = ShareQueue::Claim;
+  static constexpr std::size_t partitions_per_wake = 32;
+
+  bool opens() const { return request_.share_session_epoch == ShareRequest::opening_epoch; }
+
+  // ---- the session and the acknowledgements
+
+  void at_coordinator(Coordinator* coordinator, const state::ConsumerGroups& group_store) {
+    if (coordinator == nullptr) {
+      // A request without partitions has no place for error 6, but the first request of a new session has.
+      if (!opens() && request_.partitions.empty()) return refuse(Code::share_session_not_found);
+      return fail(Code::not_leader_or_follower);
+    }
+    // No later event would end a session that a closed connection opens.
+    if (opens() && context_->is_gone()) return;
+    const auto absent = opens() ? Coordinator::IfAbsent::load : Coordinator::IfAbsent::fail;
+    if (coordinator->with_share_group(group_store, request_.group_id, absent,
+                                      [this](ShareGroup& group) { enter(group); }))
+      return;
+    if (!opens()) return refuse(Code::share_session_not_found);
+    SharePartitionFinder find(*context_, nullptr);
+    for (auto& [name, data] : request_.partitions) data.fetch_error = find(name).error();
+    respond({});
+  }
+
+  void enter(ShareGroup& group) {
+    if (!group.is_open()) {
+      return group.when_open([self = shared_from_this()](bool is_open) {
+        is_open ? self->start() : self->fail(Code::not_leader_or_follower);
+      });
+    }
+    Client& client = context_->client();
+    const auto session = group.sessions().enter(request_, &client);
+    if (!session) return refuse(session.error());
+    if (opens()) {
+      client.share_groups.emplace(request_.group_id);
+      client.on_closed = std::bind_front(&close_share_sessions, all_.runtime);
+    }
+    group_ = group.identity();
+    session_ = (*session)->lifetime.watch();
+    owner_ = (*session)->owner;
+    if (request_.is_renew_ack) keep_connection(group);
+    lock_ms_ = group.settings().lock_ms;
+
+    ShareQueue& queue = group.queue();
+    const std::uint64_t changes_before = queue.changes();
+    acknowledge(group);
+    if (request_.wants_records()) choose_partitions(**session, queue);
+    if (request_.share_session_epoch == ShareRequest::closing_epoch) group.close_session(request_.member_id);
+    const bool writes = queue.changes() != changes_before;
+    auto then = std::bind_front(&ShareFetch::on_stored, shared_from_this(), writes);
+    // Even an acknowledgement that changes nothing waits, since it may rely on a start that is not stored yet.
+    if (writes || request_.has_acknowledgements()) return queue.when_stored(std::move(then));
+    asio::post(context_->executor(), std::bind_front(std::move(then), Code::none));
+  }
+
+  void acknowledge(ShareGroup& group) {
+    SharePartitionFinder find(*context_, &group.queue());
+    for (auto& [name, data] : request_.partitions) {
+      if (data.acknowledgements.empty() || data.acknowledge_error != Code::none) continue;
+      const auto id = find(name);
+      data.acknowledge_error =
+          id ? group.queue().acknowledge(*id, data.acknowledgements, group.lock_for(owner_)) : id.error();
+    }
+  }
+
+  void choose_partitions(const ShareSession& session, const ShareQueue& queue) {
+    table_ = all_.runtime->topics();
+    SharePartitionFinder find(*context_, &queue);
+    for (const NamedPartition& name : session.partitions) {
+      if (const auto id = find(name)) {
+        wanted_.push_back(*id);
+      } else {
+        request_.partitions[name].fetch_error = id.error();
+      }
+    }
+    if (!std::ranges::is_sorted(wanted_)) std::ranges::sort(wanted_);
+  }
+
+  // A deposed leader would hand out finished records (QU6). The request's own write confirms this one, because a
+  // successor raises the generation before it delivers anything.
+  void on_stored(bool has_written, Code code) {
+    step_.begin();
+    if (code != Code::none) return fail(code);
+    if (has_written) return on_confirmed();
+    topics_.confirm([self = shared_from_this()](const auto& reply) {
+      self->step_.begin();
+      if (!reply) return self->fail(Code::not_leader_or_follower);
+      self->in_group([](ShareGroup&) {}, [self] { self->on_confirmed(); });
+    });
+  }
+
+  void on_confirmed() {
+    is_acknowledged_ = true;
+    if (wanted_.empty()) return respond({});
+    is_due_ = context_->is_interrupted() || FetchClock::now() >= deadline_;
+    if (!is_due_) position_ = all_.delayed->add(deadline_, shared_from_this(), topics_);
+    context_->on_interrupt([weak = weak_from_this()] {
+      if (const auto self = weak.lock()) self->wake();
+    });
+    ask_for_claim();
+  }
+
+  // ---- the records
+
+  // Calls `step` within the coordinator, and `then` after it. If the group was dropped, the request fails instead.
+  void in_group(std::function<void(ShareGroup&)> step, std::function<void()> then = {}) {
+    all_.runtime->run([self = shared_from_this(), step = std::move(step), then = std::move(then)](
+                          Coordinator* coordinator, const state::ConsumerGroups& group_store) {
+      bool is_same = false;
+      const auto use = [&](ShareGroup& group) {
+        is_same = group.identity() == self->group_;
+        if (is_same) step(group);
+      };
+      if (coordinator != nullptr)
+        coordinator->with_share_group(group_store, self->request_.group_id, Coordinator::IfAbsent::fail, use);
+      if (!is_same) return self->fail(Code::not_leader_or_follower);
+      if (then) then();
+    });
+  }
+
+  bool is_abandoned() const { return has_responded_ || context_->is_gone() || session_.expired(); }
+  std::uint32_t records_max() const { return static_cast<std::uint32_t>(request_.max_records); }
+
+  void ask_for_claim() {
+    more_bytes_.reset();
+    if (is_abandoned()) return respond({});
+    in_group([this](ShareGroup& group) {
+      waiter_ = group.queue().wait(
+          {wanted_, records_max(), !is_due_, std::bind_front(&ShareFetch::read, shared_from_this())});
+    });
+  }
+
+  void read(tl::expected<Claim, Code> claim) {
+    step_.begin();
+    waiter_ = 0;
+    if (!claim) return fail(claim.error());
+    if (claim->empty()) return respond({});
+    claim_ = *std::move(claim);
+    const service::ReadLimits bounds{
+        .bytes_max = std::min({static_cast<std::size_t>(std::max(request_.max_bytes, 1)),
+                               limits::share_fetch_bytes_max, 2 * context_->output_share() + 1}),
+        .wait_until = FetchClock::now() + limits::fetch_memory_timeout};
+    topics_.read(claim_, bounds, context_->grant(),
+                 std::bind_front(&ShareFetch::on_read, shared_from_this()));
+  }
+
+  void on_read(service::Reply<service::ReadResult> reply) {
+    step_.begin();
+    const auto give_back = [this](ShareGroup& group) { group.queue().give_back(claim_); };
+    if (!reply) return in_group(give_back, [this] { fail(Code::not_leader_or_follower); });
+    if (lacks_bytes(*reply)) return in_group(give_back, [this] { wait_for_bytes(); });
+    const auto result = std::make_shared<service::ReadResult>(*std::move(reply));
+    in_group([this, result](ShareGroup& group) { lock(group, *result); },
+             [this, result] {
+               result->batches.empty() && !is_due_ ? ask_for_claim() : respond(std::move(*result));
+             });
+  }
+
+  bool lacks_bytes(const service::ReadResult& result) const {
+    const auto is_at_end = [this](const service::PartitionResult& partition) {
+      return partition.error == service::ReadError::none &&
+             partition.next >= partition.bounds.end(claim_.front().isolation);
+    };
+    const std::size_t bytes = bytes_read(result);
+    return !is_due_ && bytes > 0 && std::cmp_less(bytes, request_.min_bytes) &&
+           std::ranges::all_of(result.partitions, is_at_end);
+  }
+
+  // The fetch holds neither records nor a claim while it waits, and reads again when a partition has grown.
+  void wait_for_bytes() {
+    const service::Isolation isolation = claim_.front().isolation;
+    std::vector<service::ReadPosition> ends;
+    for (const PartitionId id : wanted_) {
+      if (const auto bounds = topics_.span(id, service::own_work))
+        ends.push_back({.partition = id, .offset = bounds->end(isolation), .isolation = isolation});
+    }
+    more_bytes_ = topics_.wait(ends, service::own_work, [weak = weak_from_this()] {
+      if (const auto self = weak.lock()) self->ask_for_claim();
+    });
+    if (is_due_) ask_for_claim();
+  }
+
+  void lock(ShareGroup& group, service::ReadResult& result) {
+    const Delivery delivery{group.lock_for(owner_), is_abandoned() ? 0 : records_max(),
+                            request_.share_acquire_mode == 0};
+    for (auto& [id, acquired] : group.queue().deliver(claim_, result, delivery))
+      data_of(id).acquired = std::move(acquired);
+    if (!result.batches.empty()) keep_connection(group);
+    for (std::size_t at = 0; at < claim_.size(); ++at) {
+      if (result.partitions[at].error != service::ReadError::unreadable) continue;
+      SharePartitionData& data = data_of(claim_[at].partition);
+      if (data.acquired.empty()) data.fetch_error = Code::kafka_storage_error;
+      is_due_ = true;
+    }
+  }
+
+  void keep_connection(const ShareGroup& group) {
+    lock_ms_ = group.settings().lock_ms;
+    auto& until = context_->client().holds_locks_until;
+    until = std::max(until, FetchClock::now() + std::chrono::milliseconds(lock_ms_));
+  }
+
+  // ---- responses
+
+  // The table is that of the request's beginning, so it has every wanted partition even if its topic is deleted.
+  SharePartitionData& data_of(PartitionId id) {
+    const TopicTable::Partition& partition = *table_->find(id);
+    return request_.partitions[{partition.topic->id, partition.index}];
+  }
+
+  void refuse(Code code) { context_->respond(ShareResponse{request_.is_fetch, code}); }
+
+  void fail(Code code) {
+    for (const PartitionId id : wanted_) data_of(id);
+    for (auto& [name, data] : request_.partitions) {
+      if (data.fetch_error == Code::none) data.fetch_error = code;
+      if (!is_acknowledged_ && !data.acknowledgements.empty() && data.acknowledge_error == Code::none)
+        data.acknowledge_error = code;
+    }
+    respond({});
+  }
+
+  void respond(service::ReadResult result) {
+    if (std::exchange(has_responded_, true)) return;
+    if (position_) all_.delayed->remove(*position_);
+    position_.reset();
+    // The builder gets no limits, because each locked record has to be in the response.
+    RecordsBuilder builder(first_version_with_batches, INT32_MAX);
+    for (StoredBatch& batch : result.batches) {
+      SharePartitionData& data = data_of(batch.part);
+      data.fetched.fetch_offset = data.acquired.front().first_offset;
+      data.fetched.partition_max_bytes = INT32_MAX;
+      builder.add(std::move(batch), data.fetched, all_.plain_batches);
+    }
+    const Cost cost = builder.cost() + Cost{.records = request_.partitions.size()};
+    // Moving the map does not move its elements, so the builder's pointers stay valid.
+    auto build = [builder = std::move(builder), version = context_->version(),
+                  lease = std::move(result.lease),
+                  response = ShareResponse{request_.is_fetch, Code::none, lock_ms_,
+                                           std::exchange(request_.partitions, {})}]() mutable {
+      builder.build();
+      Encoded encoded = encode(response, version);
+      response.partitions.clear();
+      keep_until_sent(encoded.body, std::move(lease));
+      return encoded;
+    };
+    context_->respond_from_worker(cost, std::move(build));
+  }
+
+  const ContextPtr context_;
+  ShareRequest request_;
+  AllShareFetches& all_;
+  service::TopicService& topics_ = *context_->service().logs();
+  const StepName step_ = StepName::current();
+  const FetchClock::time_point deadline_ =
+      FetchClock::now() + std::chrono::milliseconds(request_.max_wait_ms);
+
+  std::shared_ptr<void> group_;
+  std::weak_ptr<void> session_;
+  LockOwner owner_ = LockOwner::none;
+  std::int32_t lock_ms_ = 0;
+  TopicTablePtr table_;
+  // The session's partitions that have no error are listed here, sorted.
+  std::vector<PartitionId> wanted_;
+  Claim claim_;
+
+  bool is_acknowledged_ = false;
+  bool is_due_ = false;
+  bool has_responded_ = false;
+  std::optional<DelayedFetches::Queue::iterator> position_;
+  // The first is set while the fetch waits for a claim, and the second while it waits for `min_bytes`.
+  std::uint64_t waiter_ = 0;
+  Subscription more_bytes_;
+};
+
+}  // namespace
+
+void add_share_fetch(ApiTable& apis, const RuntimePtr& runtime, const asio::any_io_executor& executor) {
+  const auto all =
+      std::make_shared<AllShareFetches>(AllShareFetches{runtime, std::make_shared<DelayedFetches>(executor)});
+  const auto handle = [all](const ContextPtr& context, ShareRequest request) {
+    std::make_shared<ShareFetch>(context, std::move(request), *all)->start();
+  };
+  apis.add<ShareRequest>(
+      {.api_key = 78, .name = "ShareFetch", .min_version = 1, .max_version = 2, .flexible_from = 0}, handle);
+  apis.add<ShareAcknowledgeRequest>(
+      {.api_key = 79, .name = "ShareAcknowledge", .min_version = 1, .max_version = 2, .flexible_from = 0},
+      handle);
+}
+
+}  // namespace bellwether::kafka

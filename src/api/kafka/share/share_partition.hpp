@@ -1,0 +1,127 @@
+// api/kafka/share/share_partition.hpp: the records of one partition in one share group, as a state machine without I/O.
+// docs/internals/share-groups.md has its rules.
+//
+//                  delivery               Accept, Gap
+//   available ──────────────────▶ locked ─────────────▶ done
+//       ▲                          │  │                   ▲
+//       └──── Release, expiry, ────┘  └────▶ failed ──────┘
+//             end of the session     Reject, or the   dead letter
+//                                    last attempt ends
+//
+// Cost:    linear in the window. Nothing depends on the distance between offsets, which a restore makes huge.
+// Threads: none, no lock.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "api/kafka/share/share_messages.hpp"
+#include "protocol/group_configs.hpp"
+#include "state/share_window.hpp"
+
+namespace bellwether::kafka {
+
+// A member has this number as long as it has a session.
+enum class LockOwner : std::uint32_t { none };
+
+struct RecordLock {
+  LockOwner owner = LockOwner::none;
+  std::uint64_t deadline = 0;
+};
+
+// A delivery collects the records of one response, from any number of partitions.
+struct Delivery {
+  RecordLock lock;
+  std::uint32_t records_max = 0;
+  // The delivery goes on beyond `records_max` to the end of its last batch.
+  bool completes_batch = true;
+  std::uint32_t records = 0;
+
+  bool is_full() const { return records >= records_max; }
+};
+
+struct FailedRecord : state::ShareRecord {
+  Offset offset = 0;
+};
+
+class SharePartition {
+ public:
+  struct Available {
+    Offset first = 0;
+    std::uint32_t count = 0;
+  };
+
+  // The settings may change, and must outlive the partition.
+  SharePartition(const ShareSettings& settings, Offset start, std::string_view metadata);
+
+  // Returns what can be delivered if the partition ends at `end`.
+  Available available(Offset end) const;
+  // Locks the available records of the batch [first, next) that suit the delivery, and appends them to `acquired` (QU7).
+  void lock(Offset first, Offset next, Delivery& delivery, std::vector<AcquiredRecords>& acquired);
+  // A read has shown that the offsets [first, end) have no record (QU8).
+  void skip(Offset first, Offset end);
+  // The partition begins at `first` now. `count_records` says how many records a range of offsets had.
+  void lose_before(Offset first, const std::function<std::uint64_t(Offset, Offset)>& count_records);
+
+  // Applies all of the well-formed batches or none (QU10). A renewed lock gets the deadline of `lock`.
+  Code acknowledge(std::span<const AcknowledgementBatch> batches, const RecordLock& lock);
+  // These two functions end the attempts of locked records.
+  void release_all(LockOwner owner);
+  void expire(std::uint64_t now);
+
+  // Returns the records whose failure is stored, and which need a dead letter (QU11).
+  std::vector<FailedRecord> failed() const;
+  void finish_failed(std::span<const FailedRecord> records, bool has_letters);
+
+  // Returns true once after each change that has to be stored.
+  bool take_change() { return std::exchange(has_changed_, false); }
+  // Returns the metadata to store with start(). A write that fails needs no end_write().
+  std::string begin_write();
+  void end_write();
+
+  Offset start() const { return start_; }
+  Offset window_end() const { return start_ + slots_.size(); }
+  std::uint32_t locked() const { return locked_; }
+  const state::ShareTotals& totals() const { return totals_; }
+  Offset last_skipped() const { return last_skipped_; }
+
+ private:
+  using State = state::ShareRecord::State;
+  enum class Change : std::uint8_t { stored, unwritten, in_flight };
+  struct Slot : state::ShareRecord {
+    Change change = Change::stored;
+    LockOwner owner = LockOwner::none;
+    std::uint64_t deadline = 0;
+
+    bool is_unclaimed() const { return state == State::unfinished && owner == LockOwner::none; }
+    bool is_available() const { return is_unclaimed() && change == Change::stored; }
+  };
+
+  Slot slot_at(Offset offset) const { return offset < window_end() ? slots_[offset - start_] : Slot(); }
+  Slot& reach(Offset offset);
+  std::optional<std::uint32_t> company_max(const Slot& slot, Offset batch_size) const;
+  Code check(std::span<const AcknowledgementBatch> batches, LockOwner owner) const;
+  Offset first_open_in(const AcknowledgementBatch& batch) const;
+  void set(Slot& slot, state::ShareRecord record);
+  void end_attempt(Slot& slot, bool is_rejected);
+  void advance();
+
+  const ShareSettings& settings_;
+  Offset start_;
+  // The slots begin at the start. The records after them are available, and were never delivered.
+  std::vector<Slot> slots_;
+  state::ShareTotals totals_;
+  Offset deleted_end_ = 0;
+  Offset last_skipped_ = 0;
+  std::uint32_t locked_ = 0;
+  // No lock expires before this time.
+  std::uint64_t next_expiry_ = UINT64_MAX;
+  bool has_changed_ = false;
+};
+
+}  // namespace bellwether::kafka

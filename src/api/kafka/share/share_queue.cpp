@@ -1,0 +1,425 @@
+#include "api/kafka/share/share_queue.hpp"
+
+#include <algorithm>
+
+#include "base/printable.hpp"
+#include "records/abort_filter.hpp"
+
+namespace bellwether::kafka {
+namespace {
+
+// One step examines at most this many partitions (CA1). Passing over a partition is this many times cheaper.
+constexpr std::size_t examined_per_step = 64;
+constexpr std::size_t examination_cost = 64;
+constexpr std::size_t dispatch_cost_max = examined_per_step * examination_cost;
+constexpr std::size_t share_read_bytes_min = std::size_t{32} * 1024;
+constexpr std::uint64_t loss_log_interval_ms = 1'000;
+
+// `batches` are those that a read from `offset` has returned for the partition. Those with a locked record go to `sent`.
+std::vector<AcquiredRecords> lock_batches(SharePartition& records, Offset offset,
+                                          std::span<StoredBatch> batches,
+                                          const service::PartitionResult& result, Delivery& delivery,
+                                          std::vector<StoredBatch>& sent) {
+  std::vector<AcquiredRecords> acquired;
+  for (StoredBatch& batch : batches) {
+    if (!records::has_messages(batch)) continue;
+    records.skip(offset, batch.offset);
+    if (delivery.is_full()) return acquired;
+    offset = batch.next();
+    const std::uint32_t before = delivery.records;
+    records.lock(batch.offset, batch.next(), delivery, acquired);
+    if (delivery.records > before) sent.push_back(std::move(batch));
+  }
+  // Only a successful read shows that the remaining offsets have no record (QU8).
+  if (result.error == service::ReadError::none) records.skip(offset, result.next);
+  return acquired;
+}
+
+std::size_t bytes_per_record(std::span<const StoredBatch> batches) {
+  std::size_t bytes = 0;
+  std::size_t count = 0;
+  for (const StoredBatch& batch : batches) {
+    bytes += batch.bytes.size();
+    count += batch.count;
+  }
+  return bytes / std::max<std::size_t>(count, 1) + 1;
+}
+
+}  // namespace
+
+ShareQueue::ShareQueue(GroupEnvironment& environment, const ShareSettings& settings,
+                       state::ConsumerGroup stored)
+    : environment_(environment),
+      host_(*environment.share_host),
+      settings_(settings),
+      stored_(std::move(stored)) {
+  stored_.visit_places([this](const state::CommittedOffset& start) {
+    ready_.emplace_hint(ready_.end(), ++last_turn_, start.part);
+    if (state::ShareWindow::without_runs(start.text()).size() < start.text().size())
+      failing_.insert(failing_.end(), start.part);
+  });
+}
+
+ShareQueue::~ShareQueue() { environment_.share_window_records -= window_records_; }
+
+void ShareQueue::on_started(state::ConsumerGroup stored, std::span<const StoredStart> starts) {
+  stored_ = std::move(stored);
+  for (const StoredStart& start : starts) ready_.emplace_hint(ready_.end(), ++last_turn_, start.partition);
+}
+
+void ShareQueue::on_settings() {
+  for (const auto& [id, partition] : loaded_) swept_.insert(swept_.end(), id);
+}
+
+service::Isolation ShareQueue::isolation() const {
+  return settings_.reads_committed ? service::Isolation::committed : service::Isolation::uncommitted;
+}
+
+ShareQueue::Loaded& ShareQueue::load(PartitionId id) {
+  if (const auto found = loaded_.find(id); found != loaded_.end()) return found->second;
+  // The store forgets the start when the topic is deleted. The next sweep then unloads the partition again.
+  const state::CommittedOffset* found = stored_.find(id);
+  const state::CommittedOffset start = found == nullptr ? state::CommittedOffset() : *found;
+  swept_.insert(id);
+  return loaded_.emplace(id, Loaded{id, SharePartition(settings_, start.next, start.text())}).first->second;
+}
+
+void ShareQueue::make_ready(Loaded& partition) {
+  if (partition.turn != Turn::idle) return;
+  partition.turn = Turn::ready;
+  partition.turn_number = ++last_turn_;
+  ready_.emplace_hint(ready_.end(), last_turn_, partition.id);
+  needs_dispatch_ = !waiters_.empty();
+}
+
+// This function must follow each call that may change the partition's records.
+void ShareQueue::after_change(Loaded& partition) {
+  const std::size_t size = partition.records.window_end() - partition.records.start();
+  const std::size_t before = std::exchange(partition.counted_records, size);
+  window_records_ = window_records_ + size - before;
+  environment_.share_window_records = environment_.share_window_records + size - before;
+  if (size > 0) swept_.insert(partition.id);
+  if (!partition.records.take_change()) return;
+  ++changes_;
+  write_later(partition);
+  make_ready(partition);
+}
+
+// ---- fetches
+
+std::uint64_t ShareQueue::wait(Waiter waiter) {
+  waiters_.emplace_hint(waiters_.end(), ++last_waiter_, std::move(waiter));
+  needs_dispatch_ = true;
+  return last_waiter_;
+}
+
+void ShareQueue::end_wait(std::uint64_t fetch) {
+  const auto found = waiters_.find(fetch);
+  if (found == waiters_.end()) return;
+  found->second.may_wait = false;
+  needs_dispatch_ = true;
+}
+
+// If nothing is available, the partition is made ready again when that may have changed.
+SharePartition::Available ShareQueue::examine(Loaded& partition) {
+  const PartitionId id = partition.id;
+  const auto bounds = host_.bounds(id);
+  if (!bounds) return swept_.insert(id), SharePartition::Available();
+  partition.records.lose_before(bounds->first, std::bind_front(&ShareHost::count_deleted, &host_, id));
+  after_change(partition);
+  const Offset end = bounds->end(isolation());
+  const bool may_grow = window_records_ < limits::share_group_window_records_max &&
+                        environment_.share_window_records < limits::share_window_records_max;
+  if (!may_grow) swept_.insert(id);
+  const auto available =
+      partition.records.available(may_grow ? end : std::min(end, partition.records.window_end()));
+  if (available.count == 0 && end < partition.records.start() + settings_.window) {
+    partition.growth = host_.when_grown(
+        stored_.name(), {.partition = id, .offset = end, .isolation = isolation()}, [this, &partition] {
+          make_ready(partition);
+          if (!host_.bounds(partition.id)) swept_.insert(partition.id);
+        });
+  }
+  return available;
+}
+
+// Claims only as many partitions as the fetch needs, so that other fetches can read the rest meanwhile.
+ShareQueue::Claim ShareQueue::claim_for(Waiter& waiter, std::size_t& cost) {
+  Claim claim;
+  std::uint32_t wanted = waiter.records_max;
+  for (auto next = ready_.upper_bound(waiter.seen_turn);
+       next != ready_.end() && wanted > 0 && ++cost < dispatch_cost_max;) {
+    const auto current = next++;
+    waiter.seen_turn = current->first;
+    if (!std::ranges::binary_search(waiter.partitions, current->second)) continue;
+    Loaded& partition = load(current->second);
+    if (partition.is_read_alone && !claim.empty()) break;
+    ready_.erase(current);
+    cost += examination_cost;
+    const auto [first, count] = examine(partition);
+    partition.turn = count == 0 ? Turn::idle : Turn::claimed;
+    if (count == 0) continue;
+    // Locked records may lie between the available ones, and have to be read as well.
+    const Offset delivered = partition.records.window_end() - std::min(first, partition.records.window_end());
+    const std::size_t bytes = (std::min(count, wanted) + delivered) * partition.record_bytes;
+    claim.push_back({partition.id, first, bytes + share_read_bytes_min, isolation()});
+    wanted -= partition.is_read_alone ? wanted : std::min(count, wanted);
+  }
+  return claim;
+}
+
+void ShareQueue::dispatch() {
+  std::size_t cost = 0;
+  for (auto next = waiters_.begin(); next != waiters_.end();) {
+    const auto current = next++;
+    Claim claim = lacks_space_ ? Claim() : claim_for(current->second, cost);
+    if (claim.empty() && cost >= dispatch_cost_max) return;
+    if (claim.empty() && current->second.may_wait) continue;
+    environment_.defer(std::move(current->second.on_claim), std::move(claim));
+    waiters_.erase(current);
+  }
+  needs_dispatch_ = false;
+}
+
+ShareQueue::Acquired ShareQueue::deliver(const Claim& claim, service::ReadResult& read, Delivery delivery) {
+  if (lacks_space_) delivery.records_max = 0;
+  std::vector<StoredBatch> batches = std::exchange(read.batches, {});
+  if (claim.size() > 1) std::ranges::stable_sort(batches, {}, &StoredBatch::part);
+  Acquired acquired;
+  for (std::size_t at = 0; at < claim.size(); ++at) {
+    Loaded& partition = loaded_.at(claim[at].partition);
+    const service::PartitionResult& result = read.partitions[at];
+    const std::span<StoredBatch> own =
+        std::ranges::equal_range(batches, partition.id, {}, &StoredBatch::part);
+    if (!own.empty()) partition.record_bytes = bytes_per_record(own);
+    partition.is_read_alone = own.empty();
+    auto locked = lock_batches(partition.records, claim[at].offset, own, result, delivery, read.batches);
+    after_change(partition);
+    partition.turn = Turn::idle;
+    if (!locked.empty()) {
+      acquired.emplace(partition.id, std::move(locked));
+    } else if (result.error == service::ReadError::unreadable ||
+               (batches.empty() && result.next == claim[at].offset)) {
+      // Another read at once would fail in the same way.
+      swept_.insert(partition.id);
+    } else {
+      make_ready(partition);
+    }
+  }
+  // The partitions that had their turn go last.
+  for (const auto& [id, locked] : acquired) make_ready(loaded_.at(id));
+  return acquired;
+}
+
+void ShareQueue::give_back(const Claim& claim) {
+  for (const service::ReadPosition& position : claim) {
+    Loaded& partition = loaded_.at(position.partition);
+    partition.turn = Turn::idle;
+    make_ready(partition);
+  }
+}
+
+// ---- acknowledgements and writes
+
+Code ShareQueue::acknowledge(PartitionId id, std::span<const AcknowledgementBatch> batches,
+                             const RecordLock& lock) {
+  Loaded& partition = load(id);
+  const Code code = partition.records.acknowledge(batches, lock);
+  after_change(partition);
+  return code;
+}
+
+void ShareQueue::release_all(LockOwner owner) {
+  for (auto& [id, partition] : loaded_) {
+    if (partition.records.locked() == 0) continue;
+    partition.records.release_all(owner);
+    after_change(partition);
+  }
+}
+
+void ShareQueue::when_stored(std::function<void(Code)> done) {
+  if (written_count_ == queued_count_) return environment_.defer(std::move(done), Code::none);
+  after_stored_.emplace_back(queued_count_, std::move(done));
+}
+
+void ShareQueue::write_later(Loaded& partition) {
+  if (std::exchange(partition.is_unwritten, true)) return;
+  unwritten_.push_back(partition.id);
+  ++queued_count_;
+}
+
+std::vector<StoredStart> ShareQueue::begin_write() {
+  // Encoding a window costs as much as its records, however few bytes it yields (CA1).
+  constexpr std::size_t records_max = 100'000;
+  constexpr std::size_t bytes_max =
+      limits::share_write_bytes_max - StoredStart::head_bytes - command::offset_metadata_bytes_max;
+  std::vector<StoredStart> starts;
+  for (std::size_t bytes = 0, records = 0; !unwritten_.empty() && bytes < bytes_max && records < records_max;
+       unwritten_.pop_front()) {
+    Loaded& partition = loaded_.at(unwritten_.front());
+    partition.is_unwritten = false;
+    partition.is_in_flight = true;
+    starts.push_back({partition.id, partition.records.start(), partition.records.begin_write()});
+    bytes += StoredStart::head_bytes + starts.back().metadata.size();
+    records += examination_cost + partition.counted_records;
+  }
+  return starts;
+}
+
+void ShareQueue::on_stored(std::span<const StoredStart> written) {
+  if (std::exchange(lacks_space_, false)) needs_dispatch_ = true;
+  written_count_ += written.size();
+  for (const StoredStart& start : written) {
+    Loaded& partition = loaded_.at(start.partition);
+    partition.is_in_flight = false;
+    partition.records.end_write();
+    make_ready(partition);
+    const auto window = state::ShareWindow::decode(start.metadata);
+    if (window.awaiting_letters() > 0) failing_.insert(partition.id);
+    if (window.totals.skipped > partition.logged.skipped || window.totals.lost > partition.logged.lost)
+      unlogged_.insert(partition.id);
+  }
+  for (; !after_stored_.empty() && after_stored_.front().first <= written_count_; after_stored_.pop_front())
+    environment_.defer(std::move(after_stored_.front().second), Code::none);
+  send_letters();
+}
+
+// The write is known to have had no effect, so it can be retried, and finished jobs need not run again.
+void ShareQueue::on_no_space(std::span<const StoredStart> refused) {
+  lacks_space_ = true;
+  next_write_at_ = environment_.now + StoredStart::retry_ms;
+  written_count_ += refused.size();
+  for (const StoredStart& start : refused) {
+    Loaded& partition = loaded_.at(start.partition);
+    partition.is_in_flight = false;
+    write_later(partition);
+  }
+  for (auto& [position, done] : std::exchange(after_stored_, {}))
+    environment_.defer(std::move(done), Code::kafka_storage_error);
+}
+
+void ShareQueue::fail_pending(Code code) {
+  for (auto& [position, done] : after_stored_) environment_.defer(std::move(done), code);
+  for (auto& [number, waiter] : waiters_)
+    environment_.defer(std::move(waiter.on_claim), tl::unexpected(code));
+}
+
+// ---- time
+
+std::uint64_t ShareQueue::due() const {
+  if (needs_dispatch_) return 0;
+  return swept_.empty() && failing_.empty() && unlogged_.empty() && !lacks_space_ ? UINT64_MAX
+                                                                                  : next_sweep_at_;
+}
+
+void ShareQueue::work() {
+  if (next_sweep_at_ <= environment_.now) sweep();
+  if (needs_dispatch_) dispatch();
+}
+
+void ShareQueue::sweep() {
+  for (std::size_t count = 0; count < examined_per_step; ++count) {
+    const auto next = swept_.lower_bound(next_to_sweep_);
+    if (next == swept_.end()) break;
+    Loaded& partition = loaded_.at(*next);
+    next_to_sweep_ = PartitionId{number(*next) + 1};
+    if (!host_.bounds(partition.id)) {
+      forget(partition);
+      continue;
+    }
+    partition.records.expire(environment_.now);
+    after_change(partition);
+    make_ready(partition);
+    if (partition.counted_records == 0) swept_.erase(next);
+  }
+  if (swept_.lower_bound(next_to_sweep_) != swept_.end()) return;
+  next_to_sweep_ = {};
+  next_sweep_at_ = environment_.now + 1;
+  send_letters();
+  if (unlogged_.empty() || environment_.now < next_log_at_) return;
+  next_log_at_ = environment_.now + loss_log_interval_ms;
+  log_losses();
+}
+
+// Unloads the partition of a deleted topic, unless a read, a write or a letter still needs it.
+void ShareQueue::forget(Loaded& partition) {
+  const PartitionId id = partition.id;
+  if (partition.turn == Turn::claimed || partition.is_unwritten || partition.is_in_flight ||
+      (letters_ && last_lettered_ == id))
+    return;
+  window_records_ -= partition.counted_records;
+  environment_.share_window_records -= partition.counted_records;
+  ready_.erase(partition.turn_number);
+  for (auto* ids : {&swept_, &failing_, &unlogged_}) ids->erase(id);
+  loaded_.erase(id);
+}
+
+// ---- failed and lost records
+
+void ShareQueue::send_letters() {
+  for (std::size_t count = 0; count < examined_per_step && !letters_ && !failing_.empty(); ++count) {
+    const auto next = failing_.upper_bound(last_lettered_);
+    last_lettered_ = next == failing_.end() ? *failing_.begin() : *next;
+    Loaded& partition = load(last_lettered_);
+    const std::vector<FailedRecord> failed = partition.records.failed();
+    if (failed.empty()) {
+      failing_.erase(partition.id);
+      continue;
+    }
+    letters_ = host_.send_letters({stored_.name(), settings_, partition.id, failed},
+                                  [this, &partition, failed](const LetterResult& result) {
+                                    letters_.reset();
+                                    if (result.count == 0) return;
+                                    if (!result.why_skipped.empty()) why_skipped_ = result.why_skipped;
+                                    partition.records.finish_failed(std::span(failed).first(result.count),
+                                                                    result.why_skipped.empty());
+                                    after_change(partition);
+                                    send_letters();
+                                  });
+  }
+}
+
+// Workers may reject thousands of records in a second, so each line sums up, and names one partition.
+void ShareQueue::log_losses() {
+  const TopicTablePtr topics = environment_.topics();
+  const auto name_of_partition = [&topics](const Loaded& partition) {
+    const TopicTable::Partition* found = topics->find(partition.id);
+    return found == nullptr ? "a deleted topic"
+                            : "partition " + std::to_string(found->index) + " of " + found->topic->name;
+  };
+  state::ShareTotals sum;
+  const Loaded* skipping = nullptr;
+  const Loaded* losing = nullptr;
+  for (const PartitionId id : std::exchange(unlogged_, {})) {
+    Loaded& partition = loaded_.at(id);
+    const state::ShareTotals before = std::exchange(partition.logged, partition.records.totals());
+    sum.skipped += partition.logged.skipped - before.skipped;
+    sum.lost += partition.logged.lost - before.lost;
+    if (partition.logged.skipped > before.skipped) skipping = &partition;
+    if (partition.logged.lost > before.lost) losing = &partition;
+  }
+  const std::string group = "the share group " + printable(stored_.name());
+  const auto counted = [](std::uint64_t count, const std::string& kind) {
+    return std::to_string(count) + " " + kind + (count == 1 ? " record" : " records");
+  };
+  if (skipping != nullptr) {
+    host_.warn(
+        group + " has skipped " + counted(sum.skipped, "failed") + ", the last at offset " +
+        std::to_string(skipping->records.last_skipped()) + " in " + name_of_partition(*skipping) + ": " +
+        (why_skipped_.empty() ? "the group has no dead-letter topic" : std::exchange(why_skipped_, {})));
+  }
+  if (losing != nullptr) {
+    host_.warn(group + " has lost " + counted(sum.lost, "unfinished") +
+               " to retention or a purge, the last in " + name_of_partition(*losing));
+  }
+}
+
+std::map<PartitionId, std::uint32_t> ShareQueue::locked_records() const {
+  std::map<PartitionId, std::uint32_t> counts;
+  for (const auto& [id, partition] : loaded_) {
+    if (partition.records.locked() > 0) counts.emplace_hint(counts.end(), id, partition.records.locked());
+  }
+  return counts;
+}
+
+}  // namespace bellwether::kafka

@@ -1,0 +1,151 @@
+// api/kafka/share/share_queue.hpp: all partitions of one share group, and the fetches that wait for their records. A
+// fetch claims partitions, reads them, and locks what it has read (QU7). No two fetches claim a partition at once, since
+// both would read the same records.
+//
+//           a change, new records,             a fetch finds
+//           or a step of the clock             available records
+//   idle ─────────────────────────▶ ready ─────────────────────▶ claimed
+//     ▲──── nothing is available ────┘  ▲──── the read has ended ────┘
+//
+// Cost:    work() does a bounded amount of what is due. A partition is loaded at its first use.
+// Threads: none, no lock.
+#pragma once
+
+#include <deque>
+#include <functional>
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <tl/expected.hpp>
+#include <vector>
+
+#include "api/kafka/groups/coordinated_group.hpp"
+#include "api/kafka/share/share_host.hpp"
+
+namespace bellwether::kafka {
+
+class ShareQueue {
+ public:
+  using Claim = std::vector<service::ReadPosition>;
+  struct Waiter {
+    // The partitions are sorted.
+    std::vector<PartitionId> partitions;
+    std::uint32_t records_max = 0;
+    bool may_wait = true;
+    // The claim must be passed to deliver() or give_back(). It is empty only if the fetch may not wait.
+    std::function<void(tl::expected<Claim, Code>)> on_claim;
+    // The fetch has examined the ready partitions up to this turn.
+    std::uint64_t seen_turn = 0;
+  };
+  using Acquired = std::map<PartitionId, std::vector<AcquiredRecords>>;
+
+  // The caller has raised the generation of `stored`, so no earlier write can change it (QU10).
+  ShareQueue(GroupEnvironment& environment, const ShareSettings& settings, state::ConsumerGroup stored);
+  ~ShareQueue();
+  ShareQueue(const ShareQueue&) = delete;
+  ShareQueue& operator=(const ShareQueue&) = delete;
+
+  bool has_start(PartitionId id) const { return stored_.find(id) != nullptr; }
+  void on_started(state::ConsumerGroup stored, std::span<const StoredStart> starts);
+  void on_settings();
+
+  // Returns the fetch's number for end_wait().
+  std::uint64_t wait(Waiter waiter);
+  void end_wait(std::uint64_t fetch);
+  // Locks records of the read, and leaves only their batches in it.
+  Acquired deliver(const Claim& claim, service::ReadResult& read, Delivery delivery);
+  void give_back(const Claim& claim);
+
+  // The partition must have a start.
+  Code acknowledge(PartitionId id, std::span<const AcknowledgementBatch> batches, const RecordLock& lock);
+  void release_all(LockOwner owner);
+  // This number grows with each change that has to be stored.
+  std::uint64_t changes() const { return changes_; }
+  // Calls `done` once all changes so far are stored, or have failed.
+  void when_stored(std::function<void(Code)> done);
+
+  bool wants_write() const { return !unwritten_.empty() && next_write_at_ <= environment_.now; }
+  std::vector<StoredStart> begin_write();
+  void on_stored(std::span<const StoredStart> written);
+  void on_no_space(std::span<const StoredStart> refused);
+
+  std::uint64_t due() const;
+  void work();
+  void fail_pending(Code code);
+  bool is_idle() const {
+    return waiters_.empty() && unwritten_.empty() && failing_.empty() && unlogged_.empty();
+  }
+  std::map<PartitionId, std::uint32_t> locked_records() const;
+
+ private:
+  enum class Turn : std::uint8_t { idle, ready, claimed };
+  struct Loaded {
+    PartitionId id{};
+    SharePartition records;
+    Turn turn = Turn::ready;
+    std::uint64_t turn_number = 0;
+    bool is_unwritten = false;
+    bool is_in_flight = false;
+    // Older batches of other partitions have filled the last read.
+    bool is_read_alone = false;
+    // The last read had this many bytes for each offset, which sizes the next one.
+    std::size_t record_bytes = limits::share_fetch_bytes_max;
+    std::size_t counted_records = 0;
+    Subscription growth = {};
+    state::ShareTotals logged = records.totals();
+  };
+
+  Loaded& load(PartitionId id);
+  void make_ready(Loaded& partition);
+  void after_change(Loaded& partition);
+  void write_later(Loaded& partition);
+  SharePartition::Available examine(Loaded& partition);
+  Claim claim_for(Waiter& waiter, std::size_t& cost);
+  void dispatch();
+  void sweep();
+  void forget(Loaded& partition);
+  void send_letters();
+  void log_losses();
+  service::Isolation isolation() const;
+
+  GroupEnvironment& environment_;
+  ShareHost& host_;
+  const ShareSettings& settings_;
+  // This copy is current for the partitions that are not loaded.
+  state::ConsumerGroup stored_;
+  std::map<PartitionId, Loaded> loaded_;
+  std::size_t window_records_ = 0;
+
+  // Partitions and fetches are served in the order of these numbers. A partition that is not loaded is ready.
+  std::map<std::uint64_t, PartitionId> ready_;
+  std::uint64_t last_turn_ = 0;
+  std::map<std::uint64_t, Waiter> waiters_;
+  std::uint64_t last_waiter_ = 0;
+  bool needs_dispatch_ = false;
+
+  // Each step of the clock visits these partitions, which have unfinished records or could not be read.
+  std::set<PartitionId> swept_;
+  PartitionId next_to_sweep_{};
+  std::uint64_t next_sweep_at_ = 0;
+
+  std::uint64_t changes_ = 0;
+  std::deque<PartitionId> unwritten_;
+  // These two count the partitions that have entered `unwritten_`, and those whose write has ended since.
+  std::uint64_t queued_count_ = 0;
+  std::uint64_t written_count_ = 0;
+  std::deque<std::pair<std::uint64_t, std::function<void(Code)>>> after_stored_;
+  // Nothing is delivered while this is set, because no acknowledgement could be stored.
+  bool lacks_space_ = false;
+  std::uint64_t next_write_at_ = 0;
+
+  // These partitions may have failed records, and take turns to send their letters.
+  std::set<PartitionId> failing_;
+  PartitionId last_lettered_{};
+  Subscription letters_;
+  std::string why_skipped_;
+  std::set<PartitionId> unlogged_;
+  std::uint64_t next_log_at_ = 0;
+};
+
+}  // namespace bellwether::kafka

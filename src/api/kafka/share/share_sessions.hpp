@@ -1,0 +1,48 @@
+// api/kafka/share/share_sessions.hpp: the share sessions of one group, by member id (QU9). A session numbers its
+// requests, remembers their partitions, and owns the member's locks.
+// Threads: none, no lock.
+#pragma once
+
+#include <map>
+#include <string>
+#include <tl/expected.hpp>
+#include <vector>
+
+#include "api/kafka/groups/coordinated_group.hpp"
+#include "api/kafka/share/share_partition.hpp"
+#include "base/lifetime.hpp"
+
+namespace bellwether::kafka {
+
+struct ShareSession {
+  LockOwner owner = LockOwner::none;
+  // This address identifies the connection that has opened the session.
+  const void* connection = nullptr;
+  std::int32_t next_epoch = 0;
+  // The partitions are sorted.
+  std::vector<NamedPartition> partitions;
+  // This lifetime also ends when the session is replaced, after which its fetches get no records.
+  Lifetime lifetime;
+};
+
+class ShareSessions {
+ public:
+  explicit ShareSessions(GroupEnvironment& environment) : environment_(environment) {}
+  ~ShareSessions();
+  ShareSessions(const ShareSessions&) = delete;
+  ShareSessions& operator=(const ShareSessions&) = delete;
+
+  // Opens or advances the request's session. After an error nothing has changed.
+  tl::expected<const ShareSession*, Code> enter(const ShareRequest& request, const void* connection);
+  // The session must exist. The caller releases the locks of the returned owner.
+  LockOwner close(std::string_view member_id);
+  std::vector<std::string> opened_by(const void* connection) const;
+  bool is_empty() const { return sessions_.empty(); }
+
+ private:
+  GroupEnvironment& environment_;
+  std::map<std::string, ShareSession, std::less<>> sessions_;
+  std::uint32_t last_owner_ = 0;
+};
+
+}  // namespace bellwether::kafka

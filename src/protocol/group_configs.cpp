@@ -1,0 +1,151 @@
+#include "protocol/group_configs.hpp"
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+
+#include "base/ascii.hpp"
+#include "base/printable.hpp"
+#include "protocol/topic_configs.hpp"
+#include "protocol/topic_name.hpp"
+
+namespace bellwether {
+namespace {
+
+constexpr std::string_view offset_reset_config = "share.auto.offset.reset";
+constexpr std::size_t group_config_bytes_max = 255;
+
+bool skip_prefix(std::string_view& text, std::string_view prefix) {
+  if (!ascii::equals_ignoring_case(text.substr(0, prefix.size()), prefix)) return false;
+  text.remove_prefix(prefix.size());
+  return true;
+}
+
+// Parses `by_duration:PnDTnHnMn.nS` (ISO 8601), in which any of the numbers may be left out.
+std::optional<std::int64_t> reset_duration_ms(std::string_view text) {
+  constexpr double longest_ms = 1e15;
+  std::optional<double> total_ms;
+  const auto take = [&](std::string_view unit, double unit_ms) {
+    double amount = -1;
+    const char* end =
+        std::from_chars(text.data(), text.data() + text.size(), amount, std::chars_format::fixed).ptr;
+    std::string_view rest = text.substr(static_cast<std::size_t>(end - text.data()));
+    if (!(amount >= 0 && amount < longest_ms) || !skip_prefix(rest, unit)) return;
+    total_ms = total_ms.value_or(0) + amount * unit_ms;
+    text = rest;
+  };
+  if (!skip_prefix(text, "by_duration:P")) return std::nullopt;
+  take("D", 86'400'000);
+  if (text.size() > 1 && skip_prefix(text, "T")) {
+    take("H", 3'600'000);
+    take("M", 60'000);
+    take("S", 1'000);
+  }
+  if (!text.empty() || !total_ms) return std::nullopt;
+  return static_cast<std::int64_t>(std::min(*total_ms, longest_ms));
+}
+
+// Returns what the value has to be, or nullopt if it is valid.
+std::optional<std::string> refuse_group_value(const ConfigDefinition& definition, std::string_view value) {
+  if (value.size() > group_config_bytes_max) return "at most 255 bytes long";
+  if (definition.name == offset_reset_config && value != "latest" && value != "earliest" &&
+      !reset_duration_ms(value))
+    return "latest, earliest, or a duration such as by_duration:PT12H";
+  if (definition.name == dead_letter_topic_config && !value.empty() &&
+      (!is_log_name(value) || value.starts_with("__")))
+    return "the name of a topic that does not begin with __";
+  return definition.refuse(value);
+}
+
+}  // namespace
+
+std::span<const ConfigDefinition> group_config_definitions() {
+  using enum ConfigType;
+  constexpr std::string_view unused = "No effect: the value is only stored.";
+  const auto bounded = [](std::string_view name, std::string_view value, std::int64_t least,
+                          std::int64_t most, std::string_view meaning) {
+    return ConfigDefinition{name, int32, value, meaning, least, {}, most};
+  };
+  static const auto all = std::to_array<ConfigDefinition>({
+      bounded("consumer.assignment.interval.ms", "1000", 0, 15'000, unused),
+      bounded("consumer.heartbeat.interval.ms", "5000", 5'000, 15'000, unused),
+      bounded("consumer.session.timeout.ms", "45000", 45'000, 60'000, unused),
+      {dead_letter_copy_config, boolean, "false", "Whether a dead letter has the record's key and value."},
+      {dead_letter_topic_config, text, "", "The topic that gets a dead letter for each failed record."},
+      bounded("share.assignment.interval.ms", "1000", 0, 15'000, unused),
+      {offset_reset_config, text, "latest", "Where the group begins when it first subscribes to a topic."},
+      bounded("share.delivery.count.limit", "5", 2, share_attempts_max,
+              "A record fails after this many attempts."),
+      bounded("share.heartbeat.interval.ms", "5000", 5'000, 15'000, "How often a member sends a heartbeat."),
+      {"share.isolation.level", text, "read_uncommitted",
+       "Whether records of open and aborted transactions are delivered.", 0,
+       "read_committed, read_uncommitted"},
+      bounded("share.partition.max.record.locks", "2000", 100, share_window_max,
+              "How far deliveries may run ahead of the oldest unfinished record."),
+      bounded("share.record.lock.duration.ms", "30000", 1'000, 3'600'000,
+              "How long a worker has for a record."),
+      {"share.renew.acknowledge.enable", boolean, "true", "Whether a worker may renew its locks."},
+      bounded("share.session.timeout.ms", "45000", 45'000, 60'000,
+              "A silent member is removed after this time."),
+      bounded("streams.assignment.interval.ms", "1000", 0, 15'000, unused),
+      {"streams.assignor.name", text, "sticky", unused, 0, "sticky"},
+      bounded("streams.heartbeat.interval.ms", "5000", 5'000, 15'000, unused),
+      {"streams.initial.rebalance.delay.ms", int32, "3000", unused},
+      bounded("streams.num.standby.replicas", "0", 0, 2, unused),
+      {"streams.rack.aware.assignment.tags", list, "", unused},
+      bounded("streams.session.timeout.ms", "45000", 45'000, 60'000, unused),
+  });
+  return all;
+}
+
+const ConfigDefinition* find_group_definition(std::string_view name) {
+  const auto all = group_config_definitions();
+  const auto found = std::ranges::find(all, name, &ConfigDefinition::name);
+  return found == all.end() ? nullptr : &*found;
+}
+
+tl::expected<std::string, std::string> group_config_edit(std::string_view name,
+                                                         std::optional<std::string_view> value) {
+  constexpr std::size_t shown_name_bytes = 64;
+  const ConfigDefinition* definition = find_group_definition(name);
+  if (definition == nullptr)
+    return tl::unexpected("there is no group config " + printable(name.substr(0, shown_name_bytes)) +
+                          "; docs/queue-reference.md lists the names");
+  if (!value) return config_edit(name, std::nullopt);
+  const std::string_view trimmed = trim_blanks(*value);
+  if (const auto rule = refuse_group_value(*definition, trimmed))
+    return tl::unexpected(std::string(name) + " has to be " + *rule);
+  return config_edit(name, trimmed);
+}
+
+ShareSettings::ShareSettings(std::string_view configs) {
+  const auto text = [configs](std::string_view name) {
+    const ConfigDefinition& definition = *find_group_definition(name);
+    const auto value = find_config(configs, name);
+    return value && !refuse_group_value(definition, *value) ? *value : definition.default_value.value_or("");
+  };
+  const auto integer = [&](std::string_view name) {
+    return static_cast<std::int32_t>(parse_config_integer(text(name)).value_or(0));
+  };
+  if (text(offset_reset_config) == "earliest") start = Start::earliest;
+  if (const auto ago_ms = reset_duration_ms(text(offset_reset_config))) {
+    start = Start::by_duration;
+    start_ago_ms = *ago_ms;
+  }
+  reads_committed = text("share.isolation.level") == "read_committed";
+  lock_ms = integer("share.record.lock.duration.ms");
+  attempts = static_cast<std::uint8_t>(integer("share.delivery.count.limit"));
+  window = static_cast<std::uint32_t>(integer("share.partition.max.record.locks"));
+  allows_renewal = ascii::equals_ignoring_case(text("share.renew.acknowledge.enable"), "true");
+  session_timeout_ms = integer("share.session.timeout.ms");
+  heartbeat_interval_ms = integer("share.heartbeat.interval.ms");
+  dead_letter_topic = text(dead_letter_topic_config);
+  copies_records = ascii::equals_ignoring_case(text(dead_letter_copy_config), "true");
+}
+
+bool takes_dead_letters(std::string_view topic_configs) {
+  return ascii::equals_ignoring_case(
+      find_config(topic_configs, "errors.deadletterqueue.group.enable").value_or(""), "true");
+}
+
+}  // namespace bellwether

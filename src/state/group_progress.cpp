@@ -1,0 +1,72 @@
+#include "state/group_progress.hpp"
+
+#include <algorithm>
+
+namespace bellwether::state {
+namespace {
+
+std::uint64_t locked_in(const ConsumerGroup& group, PartitionId partition, const LockCounts& locks) {
+  if (!locks) return 0;
+  const auto found = locks->find(group.name());
+  return found != locks->end() && found->second.contains(partition) ? found->second.at(partition) : 0;
+}
+
+}  // namespace
+
+std::uint64_t lag_of(const ConsumerGroup& group, const CommittedOffset& committed,
+                     const TopicsView::Partition& partition) {
+  if (!group.is_share()) return partition.kept_from(committed.next);
+  return ShareWindow::decode(committed.text())
+      .lag(committed.next, partition.gaps, partition.first, partition.committed_end);
+}
+
+std::uint64_t deleted_unfinished(const ConsumerGroup& group, const CommittedOffset& committed,
+                                 const TopicsView::Partition& partition) {
+  const std::uint64_t deleted = partition.gaps.count(committed.next, partition.deleted_end);
+  if (!group.is_share() || deleted == 0) return deleted;
+  return ShareWindow::decode(committed.text()).lag(committed.next, partition.gaps, 0, partition.deleted_end);
+}
+
+ShareJobs& ShareJobs::operator+=(const ShareJobs& more) {
+  waiting += more.waiting;
+  running += more.running;
+  awaiting_letters += more.awaiting_letters;
+  dead_letters += more.dead_letters;
+  skipped += more.skipped;
+  lost += more.lost;
+  return *this;
+}
+
+ShareJobs jobs_in(const ConsumerGroup& group, const TopicsView::Partition& partition,
+                  const LockCounts& locks) {
+  const CommittedOffset* start = group.find(partition.id);
+  if (start == nullptr) return {.waiting = partition.kept_from(partition.first)};
+  const ShareWindow window = ShareWindow::decode(start->text());
+  const std::uint64_t lag = window.lag(start->next, partition.gaps, partition.first, partition.committed_end);
+  const std::uint64_t running = locked_in(group, partition.id, locks);
+  const std::uint64_t awaiting = window.awaiting_letters();
+  // A worker may hold a record of an open transaction, which counts for no lag.
+  return {.waiting = lag - std::min(lag, running + awaiting),
+          .running = running,
+          .awaiting_letters = awaiting,
+          .dead_letters = window.totals.dead_letters,
+          .skipped = window.totals.skipped,
+          .lost = window.totals.lost + deleted_unfinished(group, *start, partition)};
+}
+
+std::map<std::size_t, ShareJobs> jobs_by_topic(const ConsumerGroup& group, const TopicsView::Lags& lags,
+                                               const LockCounts& locks) {
+  // The lag of a topic includes the partitions without a start, in which all jobs are waiting.
+  std::map<std::size_t, ShareJobs> by_topic;
+  for (const auto& [topic, lag] : lags.of(group)) by_topic[topic].waiting = lag;
+  group.visit_places([&](const CommittedOffset& start) {
+    const TopicsView::Partition* partition = lags.find(start.part);
+    if (partition == nullptr) return;
+    ShareJobs& jobs = by_topic[partition->topic];
+    jobs.waiting -= lag_of(group, start, *partition);
+    jobs += jobs_in(group, *partition, locks);
+  });
+  return by_topic;
+}
+
+}  // namespace bellwether::state
