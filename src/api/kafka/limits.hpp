@@ -78,6 +78,8 @@ constexpr std::size_t share_session_partitions_max = 2'000'000;
 constexpr std::size_t share_topic_names_max = 4'000;
 // A response has at most this size, or one batch, because its locks run while a slow client receives it.
 constexpr std::size_t share_fetch_bytes_max = std::size_t{1024} * 1024;
+// This bounds MaxRecords, because one step locks all records of a response (CA1).
+constexpr std::uint32_t share_fetch_records_max = 10'000;
 // A write of this size still fits the reserve of a full disk (S5).
 constexpr std::size_t share_write_bytes_max = std::size_t{64} * 1024;
 // No fresh records are delivered while the windows of a group, or those of all groups, have this many.

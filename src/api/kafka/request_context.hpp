@@ -11,7 +11,6 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -32,6 +31,7 @@ class CommitQueue;
 struct Consumer;
 class Produce;
 class RequestContext;
+struct ShareWorker;
 using ContextPtr = std::shared_ptr<RequestContext>;
 
 //   unused ──SaslHandshake──▶ awaits_credentials ──SaslAuthenticate──▶ authenticated
@@ -72,8 +72,8 @@ struct Client {
   // At these times the client has last committed offsets for groups of which it is no member.
   std::map<std::string, std::chrono::steady_clock::time_point> commits_from_outside;
 
-  // The connection has opened share sessions in these groups, and `on_closed` ends them (QU9).
-  std::set<std::string> share_groups;
+  // The first ShareFetch or ShareAcknowledge creates this state, and `on_closed` ends its sessions (QU9).
+  std::shared_ptr<ShareWorker> worker;
   std::function<void(const std::shared_ptr<Client>&)> on_closed;
   // A worker may be silent for as long as it has locks, so its connection is not idle before this time.
   std::chrono::steady_clock::time_point holds_locks_until;

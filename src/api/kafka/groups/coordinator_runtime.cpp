@@ -109,6 +109,11 @@ std::vector<service::GroupMember> share_members(const state::GroupAssignment& st
   return members;
 }
 
+// A write may travel with other clients' puts, and is then refused with them if the key-value store is full.
+bool is_for_lack_of_space(ErrorCode code) {
+  return code == ErrorCode::disk_full || code == ErrorCode::store_full || code == ErrorCode::busy;
+}
+
 // A restore raises the leader epoch by the clock (state/epochs.hpp). After one by an older release, only the number of
 // restores tells how far to skip.
 std::int32_t first_group_epoch(std::size_t restores, std::uint32_t leader_epoch) {
@@ -372,7 +377,7 @@ void CoordinatorRuntime::store(const Coordinator::Write& write) {
     std::string warning = outcome ? "" : outcome.error().message;
     const bool is_table_full =
         outcome && !is_stored && outcome->failures.front().why == FailedOperation::Why::groups_full;
-    const bool lacks_space = is_table_full || (!outcome && outcome.error().code == ErrorCode::disk_full);
+    const bool lacks_space = is_table_full || (!outcome && is_for_lack_of_space(outcome.error().code));
     if (is_table_full)
       warning = "groups with active consumers have reached the limit for groups (docs/limits.md)";
     // Clients are not told the reason and retry at once, so each cause is logged once.

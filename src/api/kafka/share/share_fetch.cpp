@@ -6,13 +6,28 @@
 #include <asio/post.hpp>
 
 #include "api/kafka/fetch/delayed_fetches.hpp"
-#include "api/kafka/fetch/fetch_fairness.hpp"
+#include "api/kafka/fetch/fetch_reads.hpp"
 #include "api/kafka/fetch/fetch_records.hpp"
 #include "api/kafka/share/share_apis.hpp"
 #include "api/kafka/share/share_group.hpp"
 
 namespace bellwether::kafka {
+
+// A connection keeps this state from one share request to the next.
+struct ShareWorker {
+  // The connection has opened sessions in these groups.
+  std::set<std::string> groups;
+  // This estimate of the worker's locks only decides how long a fetch waits.
+  std::uint64_t unacknowledged = 0;
+  FetchClock::time_point delivered_at;
+  // A fetch that got no memory for its read keeps its position in that queue (LG14).
+  std::optional<FetchClock::time_point> waits_since;
+};
+
 namespace {
+
+// A fetch that lacks `min_bytes` reads again after this time. Each append would otherwise wake all such fetches.
+constexpr std::chrono::milliseconds more_bytes_interval{50};
 
 // All share requests of a node have this state in common.
 struct AllShareFetches {
@@ -23,7 +38,7 @@ struct AllShareFetches {
 
 // A node that stops or has lost its majority has no coordinator, so closing its connections ends no attempt (QU6).
 void close_share_sessions(const RuntimePtr& runtime, const std::shared_ptr<Client>& client) {
-  for (const std::string& group_id : client->share_groups) {
+  for (const std::string& group_id : client->worker->groups) {
     runtime->post([group_id, client](Coordinator* coordinator, const state::ConsumerGroups& group_store) {
       if (coordinator == nullptr) return;
       coordinator->with_share_group(group_store, group_id, Coordinator::IfAbsent::fail,
@@ -73,17 +88,20 @@ class ShareFetch final : public DelayedFetch, public std::enable_shared_from_thi
       return refuse(Code::invalid_request);
     if (opens() && !request_.is_fetch) return refuse(Code::invalid_share_session_epoch);
     if (opens() && request_.has_acknowledgements()) return refuse(Code::invalid_request);
-    all_.runtime->run(std::bind_front(&ShareFetch::at_coordinator, shared_from_this()));
+    if (context_->grant()) request_.client_name = context_->grant()->name();
+    auto go_on = [self = shared_from_this()] {
+      self->all_.runtime->run(std::bind_front(&ShareFetch::at_coordinator, self));
+    };
+    request_.partitions.size() <= partitions_per_step ? go_on()
+                                                      : asio::post(context_->executor(), step_.bind(go_on));
   }
 
   void wake() override {
     if (!position_) return;
     step_.begin();
-    all_.delayed->remove(*position_);
-    position_.reset();
-    is_due_ = true;
-    if (more_bytes_) return ask_for_claim();
-    if (waiter_ != 0) in_group([this](ShareGroup& group) { group.queue().end_wait(waiter_); });
+    wake_at(deadline_);
+    if (std::exchange(awaits_bytes_, false)) return ask_for_claim();
+    if (is_due_ && waiter_ != 0) in_group([this](ShareGroup& group) { group.queue().end_wait(waiter_); });
   }
   std::size_t cost() const override { return partitions_per_wake; }
   bool has_leader_changed() const override { return !topics_.leadership().is_here(); }
@@ -124,7 +142,8 @@ class ShareFetch final : public DelayedFetch, public std::enable_shared_from_thi
     const auto session = group.sessions().enter(request_, &client);
     if (!session) return refuse(session.error());
     if (opens()) {
-      client.share_groups.emplace(request_.group_id);
+      worker_.groups.emplace(request_.group_id);
+      worker_.unacknowledged = 0;
       client.on_closed = std::bind_front(&close_share_sessions, all_.runtime);
     }
     group_ = group.identity();
@@ -136,6 +155,7 @@ class ShareFetch final : public DelayedFetch, public std::enable_shared_from_thi
     ShareQueue& queue = group.queue();
     const std::uint64_t changes_before = queue.changes();
     acknowledge(group);
+    shorten_wait(queue);
     if (request_.wants_records()) choose_partitions(**session, queue);
     if (request_.share_session_epoch == ShareRequest::closing_epoch) group.close_session(request_.member_id);
     const bool writes = queue.changes() != changes_before;
@@ -149,6 +169,8 @@ class ShareFetch final : public DelayedFetch, public std::enable_shared_from_thi
     SharePartitionFinder find(*context_, &group.queue());
     for (auto& [name, data] : request_.partitions) {
       if (data.acknowledgements.empty() || data.acknowledge_error != Code::none) continue;
+      for (const AcknowledgementBatch& batch : data.acknowledgements)
+        worker_.unacknowledged -= std::min(worker_.unacknowledged, batch.end() - batch.first());
       const auto id = find(name);
       data.acknowledge_error =
           id ? group.queue().acknowledge(*id, data.acknowledgements, group.lock_for(owner_)) : id.error();
@@ -184,12 +206,27 @@ class ShareFetch final : public DelayedFetch, public std::enable_shared_from_thi
   void on_confirmed() {
     is_acknowledged_ = true;
     if (wanted_.empty()) return respond({});
-    is_due_ = context_->is_interrupted() || FetchClock::now() >= deadline_;
-    if (!is_due_) position_ = all_.delayed->add(deadline_, shared_from_this(), topics_);
+    wake_at(deadline_);
     context_->on_interrupt([weak = weak_from_this()] {
       if (const auto self = weak.lock()) self->wake();
     });
     ask_for_claim();
+  }
+
+  // Has wake() called at this time, unless the response is due already.
+  void wake_at(FetchClock::time_point time) {
+    if (position_) all_.delayed->remove(*position_);
+    position_.reset();
+    is_due_ = is_due_ || context_->is_interrupted() || has_leader_changed() || FetchClock::now() >= deadline_;
+    if (!is_due_) position_ = all_.delayed->add(std::min(time, deadline_), shared_from_this(), topics_);
+  }
+
+  // franz-go fetches ahead, and sends no acknowledgement until that fetch returns. A full window would stay full for the
+  // whole wait. So a worker with locks waits only as long as it has had them, which doubles with each fetch.
+  void shorten_wait(const ShareQueue& queue) {
+    if (worker_.unacknowledged == 0 || !queue.has_full_window()) return;
+    const auto now = FetchClock::now();
+    deadline_ = std::min(deadline_, now + (now - worker_.delivered_at));
   }
 
   // ---- the records
@@ -211,10 +248,11 @@ class ShareFetch final : public DelayedFetch, public std::enable_shared_from_thi
   }
 
   bool is_abandoned() const { return has_responded_ || context_->is_gone() || session_.expired(); }
-  std::uint32_t records_max() const { return static_cast<std::uint32_t>(request_.max_records); }
+  std::uint32_t records_max() const {
+    return std::min(static_cast<std::uint32_t>(request_.max_records), limits::share_fetch_records_max);
+  }
 
   void ask_for_claim() {
-    more_bytes_.reset();
     if (is_abandoned()) return respond({});
     in_group([this](ShareGroup& group) {
       waiter_ = group.queue().wait(
@@ -226,12 +264,14 @@ class ShareFetch final : public DelayedFetch, public std::enable_shared_from_thi
     step_.begin();
     waiter_ = 0;
     if (!claim) return fail(claim.error());
-    if (claim->empty()) return respond({});
+    if (claim->empty()) return respond_without_records();
     claim_ = *std::move(claim);
+    if (!worker_.waits_since) worker_.waits_since = FetchClock::now();
     const service::ReadLimits bounds{
         .bytes_max = std::min({static_cast<std::size_t>(std::max(request_.max_bytes, 1)),
                                limits::share_fetch_bytes_max, 2 * context_->output_share() + 1}),
-        .wait_until = FetchClock::now() + limits::fetch_memory_timeout};
+        .wait_until = FetchClock::now() + limits::fetch_memory_timeout,
+        .waits_since = worker_.waits_since};
     topics_.read(claim_, bounds, context_->grant(),
                  std::bind_front(&ShareFetch::on_read, shared_from_this()));
   }
@@ -240,6 +280,7 @@ class ShareFetch final : public DelayedFetch, public std::enable_shared_from_thi
     step_.begin();
     const auto give_back = [this](ShareGroup& group) { group.queue().give_back(claim_); };
     if (!reply) return in_group(give_back, [this] { fail(Code::not_leader_or_follower); });
+    if (!reply->batches.empty()) worker_.waits_since.reset();
     if (lacks_bytes(*reply)) return in_group(give_back, [this] { wait_for_bytes(); });
     const auto result = std::make_shared<service::ReadResult>(*std::move(reply));
     in_group([this, result](ShareGroup& group) { lock(group, *result); },
@@ -254,29 +295,30 @@ class ShareFetch final : public DelayedFetch, public std::enable_shared_from_thi
              partition.next >= partition.bounds.end(claim_.front().isolation);
     };
     const std::size_t bytes = bytes_read(result);
-    return !is_due_ && bytes > 0 && std::cmp_less(bytes, request_.min_bytes) &&
+    if (is_due_ || bytes == 0 || std::cmp_greater_equal(bytes, request_.min_bytes)) return false;
+    // A claim that has reached one of its limits would not grow by waiting.
+    Offset records = 0;
+    for (std::size_t at = 0; at < claim_.size(); ++at)
+      records += result.partitions[at].next - claim_[at].offset;
+    return records < records_max() && claim_.size() < ShareQueue::claimed_partitions_max &&
            std::ranges::all_of(result.partitions, is_at_end);
   }
 
-  // The fetch holds neither records nor a claim while it waits, and reads again when a partition has grown.
+  // The fetch holds neither records nor a claim while it waits.
   void wait_for_bytes() {
-    const service::Isolation isolation = claim_.front().isolation;
-    std::vector<service::ReadPosition> ends;
-    for (const PartitionId id : wanted_) {
-      if (const auto bounds = topics_.span(id, service::own_work))
-        ends.push_back({.partition = id, .offset = bounds->end(isolation), .isolation = isolation});
-    }
-    more_bytes_ = topics_.wait(ends, service::own_work, [weak = weak_from_this()] {
-      if (const auto self = weak.lock()) self->ask_for_claim();
-    });
+    wake_at(FetchClock::now() + more_bytes_interval);
+    awaits_bytes_ = !is_due_;
     if (is_due_) ask_for_claim();
   }
 
   void lock(ShareGroup& group, service::ReadResult& result) {
     const Delivery delivery{group.lock_for(owner_), is_abandoned() ? 0 : records_max(),
                             request_.share_acquire_mode == 0};
-    for (auto& [id, acquired] : group.queue().deliver(claim_, result, delivery))
+    for (auto& [id, acquired] : group.queue().deliver(claim_, result, delivery)) {
+      for (const AcquiredRecords& range : acquired)
+        worker_.unacknowledged += static_cast<Offset>(range.last_offset - range.first_offset) + 1;
       data_of(id).acquired = std::move(acquired);
+    }
     if (!result.batches.empty()) keep_connection(group);
     for (std::size_t at = 0; at < claim_.size(); ++at) {
       if (result.partitions[at].error != service::ReadError::unreadable) continue;
@@ -288,8 +330,9 @@ class ShareFetch final : public DelayedFetch, public std::enable_shared_from_thi
 
   void keep_connection(const ShareGroup& group) {
     lock_ms_ = group.settings().lock_ms;
+    worker_.delivered_at = FetchClock::now();
     auto& until = context_->client().holds_locks_until;
-    until = std::max(until, FetchClock::now() + std::chrono::milliseconds(lock_ms_));
+    until = std::max(until, worker_.delivered_at + std::chrono::milliseconds(lock_ms_));
   }
 
   // ---- responses
@@ -308,6 +351,15 @@ class ShareFetch final : public DelayedFetch, public std::enable_shared_from_thi
       if (data.fetch_error == Code::none) data.fetch_error = code;
       if (!is_acknowledged_ && !data.acknowledgements.empty() && data.acknowledge_error == Code::none)
         data.acknowledge_error = code;
+    }
+    respond({});
+  }
+
+  void respond_without_records() {
+    const state::Topics& topics = topics_.logs();
+    if (topics.partition_changes() == table_->version()) return respond({});
+    for (const PartitionId id : wanted_) {
+      if (topics.find(id) == nullptr) data_of(id).fetch_error = Code::unknown_topic_id;
     }
     respond({});
   }
@@ -342,10 +394,10 @@ class ShareFetch final : public DelayedFetch, public std::enable_shared_from_thi
   const ContextPtr context_;
   ShareRequest request_;
   AllShareFetches& all_;
+  ShareWorker& worker_ = *context_->client().worker;
   service::TopicService& topics_ = *context_->service().logs();
   const StepName step_ = StepName::current();
-  const FetchClock::time_point deadline_ =
-      FetchClock::now() + std::chrono::milliseconds(request_.max_wait_ms);
+  FetchClock::time_point deadline_ = FetchClock::now() + std::chrono::milliseconds(request_.max_wait_ms);
 
   std::shared_ptr<void> group_;
   std::weak_ptr<void> session_;
@@ -362,7 +414,7 @@ class ShareFetch final : public DelayedFetch, public std::enable_shared_from_thi
   std::optional<DelayedFetches::Queue::iterator> position_;
   // The first is set while the fetch waits for a claim, and the second while it waits for `min_bytes`.
   std::uint64_t waiter_ = 0;
-  Subscription more_bytes_;
+  bool awaits_bytes_ = false;
 };
 
 }  // namespace
@@ -371,6 +423,7 @@ void add_share_fetch(ApiTable& apis, const RuntimePtr& runtime, const asio::any_
   const auto all =
       std::make_shared<AllShareFetches>(AllShareFetches{runtime, std::make_shared<DelayedFetches>(executor)});
   const auto handle = [all](const ContextPtr& context, ShareRequest request) {
+    if (!context->client().worker) context->client().worker = std::make_shared<ShareWorker>();
     std::make_shared<ShareFetch>(context, std::move(request), *all)->start();
   };
   apis.add<ShareRequest>(

@@ -22,7 +22,10 @@ void ShareGroup::follow_configs(std::string_view configs) {
 }
 
 void ShareGroup::on_disconnect(const void* connection) {
-  for (const std::string& member_id : sessions_.opened_by(connection)) close_session(member_id);
+  std::set<LockOwner> owners;
+  for (const std::string& member_id : sessions_.opened_by(connection))
+    owners.insert(sessions_.close(member_id));
+  if (!owners.empty()) queue_->release_all(owners);
 }
 
 void ShareGroup::leave(const LeaveGroupRequest& /*request*/,

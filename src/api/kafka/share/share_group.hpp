@@ -20,7 +20,7 @@ class ShareGroup final : public CoordinatedGroup {
   ShareGroup(GroupEnvironment& environment, std::string group_id, const state::GroupAssignment* stored,
              std::string_view configs);
 
-  // A group is open once it has raised its generation. The functions up to on_disconnect() need that.
+  // A group is open once it has raised its generation. The functions up to close_session() need that.
   bool is_open() const { return queue_ != nullptr; }
   void heartbeat(const ShareHeartbeatRequest& request, ShareMembers::Respond respond) {
     members_.heartbeat(request, *queue_, std::move(respond));
@@ -30,7 +30,7 @@ class ShareGroup final : public CoordinatedGroup {
   const ShareQueue& queue() const { return *queue_; }
   // Returns a lock that begins now.
   RecordLock lock_for(LockOwner owner) const { return {owner, environment_.deadline_in(settings_.lock_ms)}; }
-  void close_session(std::string_view member_id) { queue_->release_all(sessions_.close(member_id)); }
+  void close_session(std::string_view member_id) { queue_->release_all({sessions_.close(member_id)}); }
   void on_disconnect(const void* connection);
 
   // Calls `done` with false if the group is dropped instead.

@@ -24,7 +24,7 @@ class ShareHeartbeat : public std::enable_shared_from_this<ShareHeartbeat> {
     const auto& names = request_.subscribed_topic_names;
     if (request_.group_id.empty() || request_.member_id.empty() || request_.rack_id == "")
       return {Code::invalid_request, "the group id, the member id and the rack must not be empty"};
-    const Code code = request_.is_join()
+    const Code code = request_.member_epoch <= 0 || names
                           ? check_membership(*context_, request_.group_id, coordinator, group_store)
                           : check_group_request(*context_, request_.group_id, coordinator);
     if (code != Code::none) return {code};
@@ -50,6 +50,8 @@ class ShareHeartbeat : public std::enable_shared_from_this<ShareHeartbeat> {
         !coordinator->has_space_for_members(request_.is_join()))
       return hold("the active groups have reached their memory limit");
     if (const auto queries = missing_starts(group_store); !queries.empty()) return search(queries);
+    // Making the table of topics takes as long as starting its partitions, so it precedes the wait for the group (CA1).
+    runtime_->topics();
     const auto self = shared_from_this();
     const auto beat = [&](ShareGroup& group) {
       if (!group.is_open()) return group.when_open(std::bind_front(&ShareHeartbeat::on_open, self));

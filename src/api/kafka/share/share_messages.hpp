@@ -103,6 +103,8 @@ struct ShareRequest {
   SharePartitions partitions;
   // These partitions are sorted.
   std::vector<NamedPartition> forgotten;
+  // The handler adds the name in the client's token.
+  std::string client_name;
 
   bool has_acknowledgements() const;
   bool wants_records() const {

@@ -99,10 +99,12 @@ void SharePartition::lose_before(Offset first,
                                  const std::function<std::uint64_t(Offset, Offset)>& count_records) {
   if (first <= start_) return;
   deleted_end_ = first;
-  for (Offset offset = start_; offset < std::min(first, window_end()); ++offset) {
-    if (reach(offset).state != State::unfinished) continue;
-    totals_.lost += count_records(offset, offset + 1);
-    set(reach(offset), {State::done});
+  const Offset end = std::min(first, window_end());
+  for (Offset offset = start_; offset < end; ++offset) {
+    const Offset run = offset;
+    for (; offset < end && reach(offset).state == State::unfinished; ++offset)
+      set(reach(offset), {State::done});
+    if (offset > run) totals_.lost += count_records(run, offset);
   }
   advance();
   if (!slots_.empty() || first <= start_) return;
@@ -159,10 +161,10 @@ void SharePartition::end_attempt(Slot& slot, bool is_rejected) {
   last_skipped_ = start_ + static_cast<Offset>(&slot - slots_.data());
 }
 
-void SharePartition::release_all(LockOwner owner) {
+void SharePartition::release_all(const std::set<LockOwner>& owners) {
   if (locked_ == 0) return;
   for (Slot& slot : slots_) {
-    if (slot.owner == owner) end_attempt(slot, false);
+    if (owners.contains(slot.owner)) end_attempt(slot, false);
   }
   advance();
 }

@@ -15,6 +15,7 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -71,7 +72,7 @@ class SharePartition {
   // Applies all of the well-formed batches or none (QU10). A renewed lock gets the deadline of `lock`.
   Code acknowledge(std::span<const AcknowledgementBatch> batches, const RecordLock& lock);
   // These two functions end the attempts of locked records.
-  void release_all(LockOwner owner);
+  void release_all(const std::set<LockOwner>& owners);
   void expire(std::uint64_t now);
 
   // Returns the records whose failure is stored, and which need a dead letter (QU11).

@@ -128,6 +128,7 @@ SharePartition::Available ShareQueue::examine(Loaded& partition) {
   partition.records.lose_before(bounds->first, std::bind_front(&ShareHost::count_deleted, &host_, id));
   after_change(partition);
   const Offset end = bounds->end(isolation());
+  if (end > partition.records.start() + settings_.window) full_window_until_ = environment_.deadline_in(0);
   const bool may_grow = window_records_ < limits::share_group_window_records_max &&
                         environment_.share_window_records < limits::share_window_records_max;
   if (!may_grow) swept_.insert(id);
@@ -147,8 +148,9 @@ SharePartition::Available ShareQueue::examine(Loaded& partition) {
 ShareQueue::Claim ShareQueue::claim_for(Waiter& waiter, std::size_t& cost) {
   Claim claim;
   std::uint32_t wanted = waiter.records_max;
-  for (auto next = ready_.upper_bound(waiter.seen_turn);
-       next != ready_.end() && wanted > 0 && ++cost < dispatch_cost_max;) {
+  for (auto next = ready_.upper_bound(waiter.seen_turn); next != ready_.end() && wanted > 0 &&
+                                                         claim.size() < claimed_partitions_max &&
+                                                         ++cost < dispatch_cost_max;) {
     const auto current = next++;
     waiter.seen_turn = current->first;
     if (!std::ranges::binary_search(waiter.partitions, current->second)) continue;
@@ -214,6 +216,7 @@ ShareQueue::Acquired ShareQueue::deliver(const Claim& claim, service::ReadResult
 void ShareQueue::give_back(const Claim& claim) {
   for (const service::ReadPosition& position : claim) {
     Loaded& partition = loaded_.at(position.partition);
+    partition.is_read_alone = false;
     partition.turn = Turn::idle;
     make_ready(partition);
   }
@@ -229,10 +232,10 @@ Code ShareQueue::acknowledge(PartitionId id, std::span<const AcknowledgementBatc
   return code;
 }
 
-void ShareQueue::release_all(LockOwner owner) {
+void ShareQueue::release_all(const std::set<LockOwner>& owners) {
   for (auto& [id, partition] : loaded_) {
     if (partition.records.locked() == 0) continue;
-    partition.records.release_all(owner);
+    partition.records.release_all(owners);
     after_change(partition);
   }
 }
@@ -318,12 +321,14 @@ void ShareQueue::work() {
 }
 
 void ShareQueue::sweep() {
+  bool has_deletion = false;
   for (std::size_t count = 0; count < examined_per_step; ++count) {
     const auto next = swept_.lower_bound(next_to_sweep_);
     if (next == swept_.end()) break;
     Loaded& partition = loaded_.at(*next);
     next_to_sweep_ = PartitionId{number(*next) + 1};
     if (!host_.bounds(partition.id)) {
+      has_deletion = true;
       forget(partition);
       continue;
     }
@@ -331,6 +336,10 @@ void ShareQueue::sweep() {
     after_change(partition);
     make_ready(partition);
     if (partition.counted_records == 0) swept_.erase(next);
+  }
+  // Workers learn of a deleted topic from their responses.
+  if (has_deletion) {
+    for (const auto& [fetch, waiter] : waiters_) end_wait(fetch);
   }
   if (swept_.lower_bound(next_to_sweep_) != swept_.end()) return;
   next_to_sweep_ = {};

@@ -27,6 +27,7 @@ namespace bellwether::kafka {
 
 class ShareQueue {
  public:
+  static constexpr std::size_t claimed_partitions_max = 60;
   using Claim = std::vector<service::ReadPosition>;
   struct Waiter {
     // The partitions are sorted.
@@ -56,10 +57,12 @@ class ShareQueue {
   // Locks records of the read, and leaves only their batches in it.
   Acquired deliver(const Claim& claim, service::ReadResult& read, Delivery delivery);
   void give_back(const Claim& claim);
+  // Returns true if a fetch has lately found records that wait for their window to move.
+  bool has_full_window() const { return environment_.now < full_window_until_; }
 
   // The partition must have a start.
   Code acknowledge(PartitionId id, std::span<const AcknowledgementBatch> batches, const RecordLock& lock);
-  void release_all(LockOwner owner);
+  void release_all(const std::set<LockOwner>& owners);
   // This number grows with each change that has to be stored.
   std::uint64_t changes() const { return changes_; }
   // Calls `done` once all changes so far are stored, or have failed.
@@ -123,6 +126,7 @@ class ShareQueue {
   std::map<std::uint64_t, Waiter> waiters_;
   std::uint64_t last_waiter_ = 0;
   bool needs_dispatch_ = false;
+  std::uint64_t full_window_until_ = 0;
 
   // Each step of the clock visits these partitions, which have unfinished records or could not be read.
   std::set<PartitionId> swept_;

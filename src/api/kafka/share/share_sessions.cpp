@@ -31,6 +31,8 @@ tl::expected<const ShareSession*, Code> ShareSessions::enter(const ShareRequest&
   auto found = sessions_.find(request.member_id);
   const bool exists = found != sessions_.end();
   if (!opens && !exists) return tl::unexpected(Code::share_session_not_found);
+  if (exists && found->second.client_name != request.client_name)
+    return tl::unexpected(Code::group_authorization_failed);
   if (epoch == ShareRequest::closing_epoch) return &found->second;
   if (!opens && epoch != found->second.next_epoch) return tl::unexpected(Code::invalid_share_session_epoch);
 
@@ -46,6 +48,7 @@ tl::expected<const ShareSession*, Code> ShareSessions::enter(const ShareRequest&
     found = sessions_.try_emplace(std::string(request.member_id)).first;
     last_owner_ = last_owner_ % UINT32_MAX + 1;
     found->second.owner = LockOwner{last_owner_};
+    found->second.client_name = request.client_name;
     ++environment_.share_sessions;
   }
   environment_.share_session_partitions = all_partitions;

@@ -18,6 +18,8 @@ struct ShareSession {
   LockOwner owner = LockOwner::none;
   // This address identifies the connection that has opened the session.
   const void* connection = nullptr;
+  // A token with another name must not end the attempts of records that it may not read.
+  std::string client_name;
   std::int32_t next_epoch = 0;
   // The partitions are sorted.
   std::vector<NamedPartition> partitions;

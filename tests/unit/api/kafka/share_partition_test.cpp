@@ -42,7 +42,7 @@ struct SharePartitionRules : testing::Test {
     return metadata;
   }
   void crash() {
-    partition.release_all(ann.owner);
+    partition.release_all({ann.owner});
     store();
   }
 
