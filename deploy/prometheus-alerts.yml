@@ -156,6 +156,30 @@ groups:
         annotations:
           summary: "{{ $value | humanize }} messages of topic {{ $labels.log }} were deleted before group {{ $labels.reader }} read them"
           description: "Lengthen the retention, or add consumers. The alert ends when the group commits a retained offset."
+      # A reset of one partition lowers these two counters, which increase() would take for a restart from zero.
+      - alert: BellwetherQueueSkippedJobs
+        expr: >
+          max by (job, reader, log) (bellwether_queue_skipped_jobs_total - min_over_time(bellwether_queue_skipped_jobs_total[15m]) > 0)
+          unless on (job, reader) label_replace(bellwether:silenced{kind="dead-letter-topic"}, "reader", "$1", "subject", "(.*)")
+        labels: {severity: warning}
+        annotations:
+          summary: "Share group {{ $labels.reader }} has skipped {{ $value | humanize }} failed jobs of topic {{ $labels.log }} without a dead letter"
+          description: "See the leader's log. Give the group a dead-letter topic, as docs/queues.md describes. If it drops jobs by design, silence dead-letter-topic for it."
+      - alert: BellwetherQueueLostJobs
+        expr: >
+          max by (job, reader, log) (bellwether_queue_lost_jobs_total - min_over_time(bellwether_queue_lost_jobs_total[15m]) > 0)
+          unless on (job, reader) label_replace(bellwether:silenced{kind="lost-messages"}, "reader", "$1", "subject", "(.*)")
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value | humanize }} jobs of topic {{ $labels.log }} were deleted before share group {{ $labels.reader }} finished them"
+          description: "Lengthen the retention, or add workers."
+      - alert: BellwetherDeadLetterTopic
+        expr: bellwether:problem{kind="dead-letter-topic"}
+        for: 5m
+        labels: {severity: warning, problem: dead-letter-topic}
+        annotations:
+          summary: "The dead-letter topic of share group {{ $labels.subject }} can take no letters"
+          description: "bellwetherctl doctor gives the details and the remedy."
       - alert: BellwetherOldTransaction
         expr: bellwether:problem{kind="old-transaction"}
         for: 5m

@@ -111,6 +111,7 @@ struct LogOptions {
   std::optional<std::int64_t> shift;
   bool dry_run = false;
   bool creates = false;
+  bool is_share = false;
   bool removes = false;
   bool empties = false;
   bool is_tombstone = false;

@@ -25,7 +25,7 @@ bellwether_layer(node
     reading/abort_search.cpp reading/empty_ranges.cpp reading/misdated_batches.cpp reading/tail_adapter.cpp reading/tails.cpp
     reading/retention_runner.cpp reading/partition_reads.cpp reading/partition_search.cpp reading/partition_waiters.cpp
     reading/message_forms.cpp reading/batch_queue.cpp reading/read_budget.cpp reading/read_session.cpp
-    reading/read_session_memory.cpp
+    reading/read_session_memory.cpp reading/read_checks.cpp
     joining/bootstrap.cpp joining/data_places.cpp joining/inquiry.cpp joining/join_messages.cpp joining/join_plan.cpp
     joining/joiner.cpp joining/kept_copies.cpp joining/member_search.cpp joining/other_clusters.cpp
     joining/other_machines.cpp joining/own_data.cpp

@@ -11,6 +11,7 @@
 #include "node/report/topic_metrics.hpp"
 #include "protocol/limits.hpp"
 #include "service/group_members.hpp"
+#include "service/lock_counts.hpp"
 
 namespace bellwether::node {
 
@@ -36,6 +37,7 @@ service::Service::LogMetrics MemberService::log_metrics(const service::GrantPtr&
     stored.push_back({retention_watch_.is_cut_short(topic.id), disk_watch_.growth_if_fastest(topic.id)});
   LogCensus census(logs()->logs(), engine_.replica().store().readers(), view, std::move(stored),
                    engine_.shared_disk_report());
+  census.set_locks(service::lock_counts_at(*this, engine_.replica().store().readers()));
   const Cost cost = census.cost();
   return {cost, [census = std::move(census)] { return census.text(); }};
 }

@@ -19,7 +19,7 @@ def remove_logs(store: FullStore) -> None:
 
 @case("GET /v1/logs", "GET /v1/readers", *(f"{method} /v1/logs/*" for method in ("GET", "PUT", "DELETE")),
       "GET /v1/readers/*", "DELETE /v1/readers/*", "PUT /v1/readers/*/*", "GET /v1/problems",
-      "DELETE /v1/topics/*/records", "DELETE /v1/readers/*/*")
+      "DELETE /v1/topics/*/records", "DELETE /v1/readers/*/*", "PUT /v1/readers/*")
 def lists_of_the_most_logs_and_places(store: FullStore) -> None:
     remove_logs(store)
     names = [f"{number:0249}" for number in range(WIDE_LOGS + NARROW_LOGS)]
@@ -39,6 +39,8 @@ def lists_of_the_most_logs_and_places(store: FullStore) -> None:
     store.call("GET", f"/v1/logs/{'x' * 249}", status=404)
     store.call("PUT", f"/v1/logs/{wide[0]}", b'{"parts":[' + b"0," * 8_000 + b"0]}", status=400)
     store.call("DELETE", f"/v1/topics/{wide[0]}/records")
+    for limit in (3, None):
+        store.call("PUT", "/v1/readers/of-all", {"configs": {"share.delivery.count.limit": limit}})
     store.call("DELETE", f"/v1/readers/of-all/{wide[0]}")
     store.call("DELETE", "/v1/readers/of-all")
     remove_logs(store)

@@ -13,11 +13,28 @@ from harness.curl import curl
 from harness.waiting import TimedOut, until
 from small_kafka import Connection
 from small_kafka_groups import SYNC_GROUP, Member, commit
+from small_kafka_share import EARLIEST, REJECT, Worker
 from small_kafka_transactions import Transactor
 
 MARKUP = "<img src=x onerror="
 UNLABELLED = """[...document.querySelectorAll("a, button, input, select, textarea")]
   .filter(control => !(control.labels?.length || control.ariaLabel || control.textContent)).length"""
+# The page gets the response to its next change only at release(), which returns when the dialog has dealt with it.
+HOLD_NEXT_CHANGE = """{
+  const real = fetch, form = document.querySelector("dialog form");
+  window.release = null;
+  window.fetch = async (target, options) => {
+    if ((options?.method ?? "GET") === "GET") return real(target, options);
+    window.fetch = real;
+    const response = await real(target, options);
+    return new Promise((respond) => {
+      window.release = () => new Promise((done) => {
+        new MutationObserver(() => done()).observe(form, { attributeFilter: ["aria-busy"] });
+        respond(response);
+      });
+    });
+  };
+}"""
 
 
 class DashboardViews(dashboard_test.InBrowser):
@@ -240,7 +257,45 @@ class DashboardViews(dashboard_test.InBrowser):
         self.check_view("delete-group")
         self.assertEqual("Cancel", page.text(":focus"))
         page.click("Delete")
-        until(lambda: curl(self.leader, f"/v1/{path}").status == 404, "the group is deleted")
+        self.see(page, "#notice", "Deleted")
+        self.assertEqual(("#/groups", 404), (page.value("location.hash"), curl(self.leader, f"/v1/{path}").status))
+
+    def test_an_action_that_ends_late_leaves_the_next_view_alone(self) -> None:
+        # A deletion once pulled the user from Keys back to Groups.
+        self.create("late", 1)
+        self.call("PUT", "groups/late/late", {"offset": 1})
+        page = self.page
+        for opener, action in (("Reset offsets", "Preview"), ("Delete group", "Delete")):
+            self.show("groups/late").click(opener)
+            page.value(HOLD_NEXT_CHANGE)
+            page.click(action)
+            until(lambda: page.value("release !== null"), "the member has responded")
+            self.show("keys").value("release()")
+            self.assertEqual(("#/keys", ""), (page.value("location.hash"), page.text("dialog")))
+        self.assertEqual("Deleted late.", page.text("#notice"))
+
+    def test_shows_and_resets_the_jobs_of_a_share_group(self) -> None:
+        self.create("emails", 10)
+        self.call("PUT", "groups/mailers", {"configs": {**EARLIEST, "share.record.lock.duration.ms": 600_000}})
+        worker = self.enterContext(Worker(lambda: Connection(self.leader.port), "mailers", ["emails"]))
+        self.assertEqual(0, worker.acknowledge(worker.join().take(3)[:1], REJECT))
+        page = self.show("groups")
+        until(lambda: [row[3:] for row in page.rows("Share groups")] == [["1", "7", "2", "1"]], "the jobs are listed")
+        self.check_view("share-groups")
+        self.show("topics/emails?tab=groups").click("mailers")
+        until(lambda: page.rows("Offsets in emails") == [["0", "7", "2", "1", "1", "10"]], "the partition has its jobs")
+        self.see(page, "#view .warning", "1 failed job got no dead letter")
+        self.see_column("Configs", 1, ["earliest", "600000"])
+        self.check_view("share-group")
+        worker.close()
+        until(lambda: self.get("groups/mailers")["members"] == 0, "the group is empty")
+        page.click("Reset offsets")
+        page.click("Preview")
+        self.see(page, "dialog .warning", "including the finished ones")
+        page.click("Reset")
+        self.see(page, "#notice", "Reset 1 partition")
+        self.see_column("Offsets in emails", 1, ["10"])
+        self.call("DELETE", "groups/mailers")
 
     def test_edits_keys_without_losing_another_change_or_the_flags(self) -> None:
         session = json.loads(self.call("PUT", "session/create", {}))["ID"]

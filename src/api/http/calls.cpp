@@ -213,6 +213,7 @@ const std::vector<Route> all = with_older_paths({
           Right::token,
           show_reader,
           {.judges_grant = true, .parameters = "local"}},
+    Route{"/v1/groups/{group}", Method::put, Right::read, configure_group, {.parameters = ""}},
     Route{"/v1/groups/{group}", Method::remove, Right::read, remove_reader, {.parameters = ""}},
     Route{
         "/v1/groups/{group}/{topic}", Method::remove, Right::read, remove_group_offsets, {.parameters = ""}},

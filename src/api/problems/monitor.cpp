@@ -1,5 +1,6 @@
 #include "api/problems/monitor.hpp"
 
+#include "api/problems/queue_rules.hpp"
 #include "service/group_members.hpp"
 #include "service/store_service.hpp"
 
@@ -65,13 +66,15 @@ Monitor::Facts Monitor::gather() const {
       [&topics](PartitionId partition) { return topics.start_offset(partition, service::own_work); },
       service::assigned_topics_at(service_)};
   const state::Store store = service_.store()->snapshot();
-  return {
+  Facts facts{
       {std::get<StatusAnswer>(service_.status()), service_.vitals(), topics.node_retention()},
       {state::TopicsView(topics.logs(), everything), store.readers(), topics.transactions(), topics.now_ms()},
       store,
       consul::Nodes(service_),
       history_,
       Time::clock::now()};
+  if (topics.allows_share_groups()) facts.topics.dead_letter_topics = dead_letter_topics_in(topics.logs());
+  return facts;
 }
 
 void Monitor::list(service::ProblemQuery query, std::function<void(std::string)> done) {
@@ -148,7 +151,8 @@ void Monitor::look() {
     for (const std::string& line : result.first->news) self->service_.warn(line);
     // Freeing a large history takes milliseconds, so a worker always has the last reference to it.
     if (auto old = std::exchange(self->history_, std::move(result.first));
-        !old->standstills.empty() || !old->losses.empty() || !old->registrations.empty())
+        !old->standstills.empty() || !old->losses.empty() || !old->lost_jobs.empty() ||
+        !old->registrations.empty())
       self->service_.workers().put_aside([old = std::move(old)]() mutable { return old.reset(), true; },
                                          [](bool) {});
     self->look_later();

@@ -25,6 +25,8 @@ constexpr std::chrono::minutes abandoned_after{15};
 // A consumer that begins at the end of a quiet partition has nothing to commit, and looks like one that is stuck at
 // the first message. So a partition without a commit gets this long, unless a message arrives.
 constexpr std::chrono::hours uncommitted_after{24};
+// A share group goes on by itself after losing jobs, so the loss stays a problem for this long.
+constexpr std::chrono::hours lost_jobs_shown_for{1};
 constexpr std::uint64_t clock_skew_ms_max = 60'000;
 
 using Time = std::chrono::steady_clock::time_point;
@@ -36,17 +38,28 @@ struct History {
     Time since;
     // The group has no commit in the partition, and no message has arrived since it ended at `offset`.
     bool is_quiet = false;
+    // A share group also makes progress when its window changes.
+    std::size_t window_hash = 0;
   };
   struct Loss {
     // The deleted messages before this offset have been counted.
     Offset counted_end = 0;
     std::uint64_t messages = 0;
   };
+  struct LostJobs {
+    std::uint64_t total = 0;
+    // These jobs were lost since the last pause of `lost_jobs_shown_for`.
+    std::uint64_t recent = 0;
+    Time last = {};
+  };
   std::map<NodeId, Time> behind_since;
   // The keys are the subjects of Vitals::login_failures.
   std::map<std::string, Time> login_failing_since;
   std::map<std::string, std::map<PartitionId, Standstill>> standstills;
   std::map<std::pair<std::string, PartitionId>, Loss> losses;
+  std::map<std::pair<std::string, PartitionId>, LostJobs> lost_jobs;
+  // The losses that share groups have stored before this member's first look are of unknown age, and are not reported.
+  bool has_seen_groups = false;
   std::uint64_t lost_messages = 0;
   // The map says when this member first saw each revision that registered a TTL check.
   std::map<Revision, Time> registrations;
@@ -65,6 +78,8 @@ struct TopicFacts {
   state::ConsumerGroups groups;
   state::Transactions transactions;
   std::uint64_t wall_clock_ms = 0;
+  // These topics have the config that allows dead letters.
+  std::map<std::string, bellwether::TopicRules> dead_letter_topics = {};
 };
 
 // These functions fill in `next`, from the facts and the history before them.

@@ -1,12 +1,15 @@
-// The problems of transactions and consumer groups.
+// The problems of transactions and groups.
 #include <algorithm>
 #include <limits>
 #include <set>
 #include <unordered_map>
 
+#include "api/problems/queue_rules.hpp"
 #include "api/problems/rules.hpp"
 #include "base/printable.hpp"
+#include "protocol/group_configs.hpp"
 #include "service/waiting_clients.hpp"
+#include "state/group_progress.hpp"
 
 namespace bellwether::problems {
 namespace {
@@ -20,6 +23,13 @@ constexpr std::size_t news_max = 20;
 constexpr const char* dropped_topic_advice =
     "If the group no longer needs the topic, delete its offsets there, which loses the record of what it has "
     "read:";
+
+// A share group stores nothing while its jobs run, and a job may take as long as its lock lasts.
+milliseconds allowed_standstill(const state::ConsumerGroup& group, bool is_dropped) {
+  if (group.members() == 0 || is_dropped) return abandoned_after;
+  if (!group.is_share()) return stalled_after;
+  return stalled_after + milliseconds(ShareSettings(group.configs()).lock_ms);
+}
 
 // Tools leave thousands of groups behind, which would bury the other problems. So only the first few groups without
 // members count singly for each topic, and one problem stands for the rest.
@@ -79,7 +89,8 @@ class TopicRules {
   void note_holds(const state::OpenTransaction& open);
   void check_waiting(const state::ConsumerGroup& group, Report& report) const;
   // Returns the transaction for which a consumer at this offset waits, or null.
-  const state::OpenTransaction* holder_of(const state::CommittedOffset& offset) const;
+  const state::OpenTransaction* holder_of(const state::ConsumerGroup& group,
+                                          const state::CommittedOffset& offset) const;
   // Returns the group's offsets. In an assigned topic, a partition without a commit counts from its oldest message.
   std::vector<state::CommittedOffset> positions_of(const state::ConsumerGroup& group,
                                                    const std::set<std::size_t>& assigned) const;
@@ -113,9 +124,11 @@ void TopicRules::note_holds(const state::OpenTransaction& open) {
 
 // A consumer may have committed the offset of the previous transaction's marker. A group beyond the transaction's
 // first offset reads uncommitted messages, and is not held back.
-const state::OpenTransaction* TopicRules::holder_of(const state::CommittedOffset& offset) const {
+const state::OpenTransaction* TopicRules::holder_of(const state::ConsumerGroup& group,
+                                                    const state::CommittedOffset& offset) const {
   const auto hold = holds_.find(offset.part);
   if (hold == holds_.end()) return nullptr;
+  if (group.is_share() && !ShareSettings(group.configs()).reads_committed) return nullptr;
   return offset.next == hold->second.from || offset.next + 1 == hold->second.from ? hold->second.by : nullptr;
 }
 
@@ -140,12 +153,16 @@ std::vector<state::CommittedOffset> TopicRules::positions_of(const state::Consum
 History::Standstill TopicRules::standstill_of(const state::ConsumerGroup& group,
                                               const Partition& partition) const {
   const state::CommittedOffset* committed = group.find(partition.id);
-  const History::Standstill fresh{committed != nullptr ? committed->next : partition.committed_end, now_,
-                                  committed == nullptr};
+  History::Standstill fresh{committed != nullptr ? committed->next : partition.committed_end, now_,
+                            committed == nullptr};
+  if (committed != nullptr && group.is_share())
+    fresh.window_hash = std::hash<std::string_view>()(committed->text());
   const auto known = history_.standstills.find(group.name());
   if (known == history_.standstills.end() || !known->second.contains(partition.id)) return fresh;
   const History::Standstill& before = known->second.at(partition.id);
-  if (before.offset == fresh.offset && before.is_quiet == fresh.is_quiet) return before;
+  if (before.offset == fresh.offset && before.is_quiet == fresh.is_quiet &&
+      before.window_hash == fresh.window_hash)
+    return before;
   if (committed != nullptr) return fresh;
   return {never_committed, before.offset == never_committed ? before.since : now_};
 }
@@ -173,9 +190,14 @@ void TopicRules::follow_loss(const state::ConsumerGroup& group, const state::Com
 void TopicRules::follow(const state::ConsumerGroup& group, History& next) const {
   for (const state::CommittedOffset& offset : positions_of(group, lags_.assigned_to(group))) {
     const Partition& partition = *find(offset.part);
-    follow_loss(group, offset, partition, next);
+    if (!group.is_share()) {
+      follow_loss(group, offset, partition, next);
+    } else if (const auto lost = lost_jobs_of(group, offset, partition, history_, now_, &next.lost_messages);
+               lost.total > 0) {
+      next.lost_jobs[{group.name(), offset.part}] = lost;
+    }
     // Waiting for a transaction does not count, or the group would look stuck as soon as that has ended.
-    if (partition.kept_from(offset.next) > 0 && holder_of(offset) == nullptr) {
+    if (state::lag_of(group, offset, partition) > 0 && holder_of(group, offset) == nullptr) {
       next.standstills[group.name()][offset.part] = standstill_of(group, partition);
     } else if (group.find(offset.part) == nullptr) {
       next.standstills[group.name()][offset.part] = {partition.committed_end, now_, true};
@@ -213,6 +235,7 @@ void TopicRules::check(const state::OpenTransaction& open, Report& report) const
 
 void TopicRules::advise(const state::ConsumerGroup& group, const state::CommittedOffset& offset,
                         const Partition& partition, bool is_dropped, Problem& stall) const {
+  if (group.is_share() && group.members() > 0) return advise_workers(group, offset, is_dropped, stall);
   std::string flags = "--topic " + topic_of(partition);
   if (group.members() == 0) {
     stall.summary += " and no Kafka consumer";
@@ -239,9 +262,9 @@ void TopicRules::advise(const state::ConsumerGroup& group, const state::Committe
 std::optional<Problem> TopicRules::stall_of(const state::ConsumerGroup& group,
                                             const state::CommittedOffset& offset, const Partition& partition,
                                             bool is_dropped, const Report& report) const {
-  const std::uint64_t lag = partition.kept_from(offset.next);
+  const std::uint64_t lag = state::lag_of(group, offset, partition);
   if (lag == 0) return std::nullopt;
-  if (const state::OpenTransaction* holder = holder_of(offset)) {
+  if (const state::OpenTransaction* holder = holder_of(group, offset)) {
     if (!report.has_lasted(age_of(*holder), stalled_after)) return std::nullopt;
     if (report.is_silenced(Kind::old_transaction, topic_of(partition), age_of(*holder))) return std::nullopt;
     Problem problem = about(*holder, partition, report);
@@ -251,7 +274,7 @@ std::optional<Problem> TopicRules::stall_of(const state::ConsumerGroup& group,
   }
   const History::Standstill standstill = standstill_of(group, partition);
   const milliseconds age = time_between(standstill.since, now_);
-  const milliseconds allowed = group.members() > 0 && !is_dropped ? stalled_after : abandoned_after;
+  const milliseconds allowed = allowed_standstill(group, is_dropped);
   if (!report.has_lasted(age, standstill.is_quiet ? uncommitted_after : allowed)) return std::nullopt;
   Problem stall{.kind = Kind::stalled_group,
                 .summary = "the group " + group.name() + " has stayed at offset " +
@@ -269,6 +292,7 @@ std::optional<Problem> TopicRules::stall_of(const state::ConsumerGroup& group,
 Problem TopicRules::loss_of(const state::ConsumerGroup& group, const Partition& partition,
                             std::uint64_t messages, bool is_dropped) const {
   const std::string& topic = topic_of(partition);
+  if (group.is_share()) return problem_of_lost_jobs(group, topic, messages);
   const std::string flags =
       is_dropped ? " --remove" : " --partition " + number_of(partition) + " --to earliest";
   return {.kind = Kind::lost_messages,
@@ -308,16 +332,20 @@ void TopicRules::check_waiting(const state::ConsumerGroup& group, Report& report
 
 // A group has at most one problem of each kind for each topic. The longest stall counts, because a silence may allow the shorter ones.
 void TopicRules::check(const state::ConsumerGroup& group, IdleLosses& idle, Report& report) const {
-  check_waiting(group, report);
+  group.is_share() ? check_dead_letters(group, facts_, report) : check_waiting(group, report);
   const std::set<std::size_t> assigned = lags_.assigned_to(group);
   std::map<std::size_t, Problem> stalls;
   std::map<std::size_t, std::pair<const Partition*, std::uint64_t>> losses;
   for (const state::CommittedOffset& offset : positions_of(group, assigned)) {
     const Partition& partition = *find(offset.part);
     const bool is_dropped = !assigned.empty() && !assigned.contains(partition.topic);
-    if (const std::uint64_t lost = partition.gaps.count(offset.next, partition.deleted_end)) {
+    const std::uint64_t deleted = state::deleted_unfinished(group, offset, partition);
+    const std::uint64_t recent =
+        group.is_share() ? lost_jobs_of(group, offset, partition, history_, now_).recent : 0;
+    if (const std::uint64_t lost = std::max(deleted, recent))
       losses.try_emplace(partition.topic, &partition, 0).first->second.second += lost;
-    } else if (auto stall = stall_of(group, offset, partition, is_dropped, report)) {
+    if (deleted > 0) continue;
+    if (auto stall = stall_of(group, offset, partition, is_dropped, report)) {
       if (!stalls.contains(partition.topic) || stall->age > stalls.at(partition.topic).age)
         stalls[partition.topic] = *std::move(stall);
     }
@@ -337,6 +365,7 @@ void TopicRules::check(const state::ConsumerGroup& group, IdleLosses& idle, Repo
 
 void follow_groups(const TopicFacts& facts, const History& before, Time now, History& next) {
   const TopicRules rules(facts, before, now);
+  next.has_seen_groups = true;
   next.lost_messages = before.lost_messages;
   facts.groups.visit([&](const state::ConsumerGroup& group) { rules.follow(group, next); });
 }

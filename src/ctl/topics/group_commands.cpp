@@ -10,6 +10,7 @@
 #include "ctl/table.hpp"
 #include "ctl/terminal.hpp"
 #include "ctl/topics/group_view.hpp"
+#include "ctl/topics/queue_view.hpp"
 #include "ctl/topics/topic_commands.hpp"
 
 namespace bellwether::ctl {
@@ -32,17 +33,20 @@ std::string show_groups(const Json& answer, const Options& options) {
   std::vector<TableRow> rows = {{words.group, "members", words.topic, words.lag}};
   std::string losses;
   for (const Json& group : answer.at("readers")) {
+    if (is_share_group(group) && !options.has_older_name) continue;
     losses += losses_of(group);
     const std::string name = cell(group, "name"), members = cell(group, "members");
     if (group.at("logs").empty()) rows.push_back({name, members, "-", "-"});
     for (const Json& topic : group.at("logs"))
       rows.push_back({name, members, cell(topic, "log"), cell(topic, "behind")});
   }
-  return rows.size() == 1 ? std::string("there are no ") + words.groups + "\n" : as_table(rows) + losses;
+  const std::string queues = options.has_older_name ? "" : share_groups_table(answer.at("readers"));
+  if (rows.size() > 1) return as_table(rows) + losses + (queues.empty() ? "" : "\n") + queues;
+  return queues.empty() ? std::string("there are no ") + words.groups + "\n" : queues;
 }
 
 std::string consumers_table(const Json& group) {
-  std::vector<TableRow> rows = {{"client", "host", "times out", "owns"}};
+  std::vector<TableRow> rows = {{"client", "host", "times out", is_share_group(group) ? "shares" : "owns"}};
   for (const Json& consumer : group.value("consumers", Json::array())) {
     std::string owned;
     for (const Json& topic : consumer.at("assigned"))
@@ -58,6 +62,9 @@ std::string consumers_table(const Json& group) {
 }
 
 std::string show_group(const Json& group, const Options& options) {
+  if (is_share_group(group) && group.contains(standard_words.topics))
+    return share_group_tables(group) + consumers_table(group) +
+           problems_of("group", options.log.reader, options);
   const FieldNames& words = options.words();
   std::vector<TableRow> rows = {{words.topic, words.partition, words.offset, "end", words.lag}};
   if (!options.has_older_name) rows.back().insert(rows.back().end(), {"last commit", "client", "host"});
@@ -86,8 +93,42 @@ std::string show_group(const Json& group, const Options& options) {
   lag = std::max(lag, number_at(group, fields.lag).value_or(0));
   return as_table({{words.group, "members", words.lag},
                    {cell(group, "name"), cell(group, "members"), std::to_string(lag)}}) +
-         "\n" + as_table(rows) + losses_of(group, fields) + transactions_holding(lagging, options) +
-         consumers_table(group) + problems_of("group", options.log.reader, options);
+         "\n" + (options.has_older_name ? "" : configs_table(group)) + as_table(rows) +
+         losses_of(group, fields) + transactions_holding(lagging, options) + consumers_table(group) +
+         problems_of("group", options.log.reader, options);
+}
+
+// An older release knows the call's path, but not its method.
+Result<std::string> ask_newer_member(const Options& options, const client::HttpCall& call,
+                                     const char* action) {
+  constexpr int method_not_allowed = 405;
+  client::HttpTerms terms = terms_about_logs();
+  terms.is_unsupported = [usual = terms.is_unsupported](const client::MemberResponse& response) {
+    return response.status == method_not_allowed || usual(response);
+  };
+  const auto response = ask_http(options.members, options.timeout, call, terms);
+  if (response && response->status == method_not_allowed)
+    return failure(std::errc::not_supported,
+                   response->member + " runs an older release that cannot " + action + ": upgrade it first");
+  return response.and_then(json_about_logs);
+}
+
+int set_group_configs(const Options& options, const std::string& path) {
+  Json change;
+  for (const auto& [name, value] : options.log.configs)
+    change["configs"][name] = value.empty() ? Json() : Json(value);
+  const auto response = ask_newer_member(options, {"PUT", path, change.dump()}, "configure a group");
+  if (!response) return not_done(response.error().what);
+  const Json group = Json::parse(*response);
+  if (options.json) return print(group.dump(-1, ' ', true) + "\n");
+  const std::string table = configs_table(group);
+  return print(table.empty() ? "all configs have their defaults\n" : table.substr(0, table.size() - 1));
+}
+
+int print_groups(const Options& options, const std::string& path, const FormatResponse& show) {
+  const auto response = ask_about_groups(options, options.json ? path_in(options.words(), path) : path);
+  if (!response) return not_done(response.error().what);
+  return print(options.json ? response->dump(-1, ' ', true) + "\n" : show(*response, options));
 }
 
 int remove_offsets_in_topic(const Options& options, const std::string& path) {
@@ -95,29 +136,20 @@ int remove_offsets_in_topic(const Options& options, const std::string& path) {
       "the offsets of the group " + printable(options.log.reader) + " in " + log_name_in(options);
   if (!is_meant(options, "Remove " + what + "? The group then forgets how far it has read that topic."))
     return 1;
-  constexpr int method_not_allowed = 405;
-  client::HttpTerms terms = terms_about_logs();
-  terms.is_unsupported = [usual = terms.is_unsupported](const client::MemberResponse& response) {
-    return response.status == method_not_allowed || usual(response);
-  };
-  const auto response = ask_http(options.members, options.timeout,
-                                 {.method = "DELETE", .target = path + "/" + log_name_in(options)}, terms);
-  if (response && response->status == method_not_allowed)
-    return not_done(response->member +
-                    " runs an older release that cannot remove one topic's offsets: upgrade it first");
-  const auto done = response.and_then(json_about_logs);
+  const auto done =
+      ask_newer_member(options, {.method = "DELETE", .target = path + "/" + log_name_in(options)},
+                       "remove one topic's offsets");
   return done ? print_done(options, what + " are removed") : not_done(done.error().what);
 }
 
 }  // namespace
 
-int run_readers(const Options& options) {
-  return print_answer(options, {.target = "/v1/readers"}, show_groups);
-}
+int run_readers(const Options& options) { return print_groups(options, "/v1/readers", show_groups); }
 
 int run_reader(const Options& options) {
   const LogOptions& asked = options.log;
   const std::string path = client::path_of_group(asked.reader);
+  if (!asked.configs.empty()) return set_group_configs(options, path);
   if (asked.removes && asked.is_named) return remove_offsets_in_topic(options, path);
   if (asked.removes) {
     const std::string what = std::string("the ") + options.words().group + " " + printable(asked.reader);
@@ -129,11 +161,11 @@ int run_reader(const Options& options) {
   if (asks_for_list(options, path)) return run_readers(options);
   if (!options.has_older_name && !options.json) {
     // Only the newer path tells the consumers.
-    const auto group = ask_for_json(options, {.target = path_in(standard_words, path)});
+    const auto group = ask_about_groups(options, path_in(standard_words, path));
     if (group) return print(show_group(*group, options));
     if (group.error().code != std::errc::not_supported) return not_done(group.error().what);
   }
-  return print_answer(options, {.target = path}, show_group);
+  return print_groups(options, path, show_group);
 }
 
 }  // namespace bellwether::ctl

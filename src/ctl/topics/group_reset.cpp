@@ -19,6 +19,7 @@ Json body_of_reset(const LogOptions& log) {
   using Kind = NewPlace::Kind;
   Json body = {{"back", true}, {"create", log.creates}};
   if (log.part) body["part"] = *log.part;
+  if (log.is_share) body["type"] = "share";
   if (log.dry_run) body["dry_run"] = true;
   if (log.shift) {
     body["shift"] = *log.shift;
@@ -50,6 +51,8 @@ Result<std::string> send_reset(const Options& options, Json body) {
       path_in(options.json ? options.words() : older_words, group + "/" + log_name_in(options));
   auto response = ask({"PUT", path, body.dump()});
   if (!is_refused_with(response, "this call knows no field")) return response;
+  if (options.log.is_share)
+    return failure(std::errc::not_supported, "this member is too old for share groups: upgrade it first");
   if (options.log.shift || options.log.dry_run)
     return failure(std::errc::not_supported,
                    "this member is too old for --shift and --dry-run: ask an upgraded one");
@@ -74,6 +77,8 @@ std::string show_reset(const Json& response, const Options& options) {
     }
     text += "\n";
   }
+  if (response.value("type", "") == "share")
+    text += "after a reset all jobs from there on are delivered, including the finished ones\n";
   if (!options.log.dry_run) return text;
   return text + "nothing was changed" +
          (response.value("members", 0) > 0 ? "; stop the group's consumers before the reset\n" : "\n");

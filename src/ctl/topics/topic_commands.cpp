@@ -74,6 +74,14 @@ std::string duration_cell(const Json& topic, const char* name) {
   return ms ? duration_in_words(*ms) : "-";
 }
 
+std::string configs_table(const Json& object) {
+  std::vector<TableRow> rows = {{"config", "value"}};
+  const Json configs = object.value("configs", Json::object());
+  for (const auto& config : configs.items())
+    rows.push_back({printable(config.key()), cell(configs, config.key().c_str())});
+  return rows.size() == 1 ? "" : as_table(rows) + "\n";
+}
+
 namespace {
 
 std::string size_cell(const Json& topic, const char* name) {
@@ -210,14 +218,6 @@ std::string show_topics(const Json& answer, const Options& options) {
     rows.back().push_back(groups_of(topic, groups));
   }
   return as_table(rows);
-}
-
-std::string configs_table(const Json& topic) {
-  std::vector<TableRow> rows = {{"config", "value"}};
-  const Json configs = topic.value("configs", Json::object());
-  for (const auto& config : configs.items())
-    rows.push_back({printable(config.key()), cell(configs, config.key().c_str())});
-  return rows.size() == 1 ? "" : as_table(rows) + "\n";
 }
 
 std::string show_topic(const Json& topic, const Options& options) {

@@ -24,5 +24,7 @@ bool asks_for_list(const Options& options, const std::string& path);
 std::optional<std::uint64_t> number_at(const nlohmann::json& object, const char* name);
 std::string cell(const nlohmann::json& object, const char* name);
 std::string duration_cell(const nlohmann::json& topic, const char* name);
+// Returns the table with an empty line after it, or an empty text if no config is set.
+std::string configs_table(const nlohmann::json& object);
 
 }  // namespace bellwether::ctl

@@ -37,11 +37,11 @@ settings::Reader into_retention_bytes(std::optional<std::uint64_t>& to) {
   }};
 }
 
-settings::Reader into_configs(std::map<std::string, std::string>& to) {
-  return {[&to](std::string_view text) -> Result<void> {
+settings::Reader into_configs(std::map<std::string, std::string>& to, const char* example) {
+  return {[&to, example](std::string_view text) -> Result<void> {
     const std::size_t equals = text.find('=');
     if (equals == std::string_view::npos || !client::is_utf8(text))
-      return failure(std::errc::invalid_argument, "write NAME=VALUE, such as max.message.bytes=65536");
+      return failure(std::errc::invalid_argument, std::string("write NAME=VALUE, such as ") + example);
     const std::string name(trim_blanks(text.substr(0, equals)));
     const std::string_view value = trim_blanks(text.substr(equals + 1));
     // The member judges an unknown name, because it may run a newer release.
@@ -78,7 +78,7 @@ void add_policy_flags(settings::Command& command, LogOptions& log) {
       {.names = "--config",
        .value = "NAME=VALUE",
        .help = "set a topic config by Kafka's name; NAME= restores its default; may be given several times",
-       .reader = into_configs(log.configs),
+       .reader = into_configs(log.configs, "max.message.bytes=65536"),
        .may_repeat = true});
 }
 
@@ -188,9 +188,9 @@ settings::Command define_log(Options& options) {
 
 settings::Command define_reader(Options& options) {
   auto group =
-      talking(Command::reader, "show or reset a consumer group's offsets, or remove the group", options);
+      talking(Command::reader, "show, reset, configure or remove a consumer group or share group", options);
   group.flags.push_back(
-      {.names = "NAME", .help = "the consumer group", .reader = into_reader(options), .is_required = true});
+      {.names = "NAME", .help = "the group", .reader = into_reader(options), .is_required = true});
   group.flags.push_back(
       {.names = "--to",
        .value = "POSITION",
@@ -217,6 +217,18 @@ settings::Command define_reader(Options& options) {
                          .help = "create the group if it does not exist",
                          .reader = settings::into_switch(options.log.creates),
                          .needs = "--to"});
+  group.flags.push_back({.names = "--share",
+                         .help = "create a share group, for the workers of a queue",
+                         .reader = settings::into_switch(options.log.is_share),
+                         .needs = "--create"});
+  settings::Flag config{
+      .names = "--config",
+      .value = "NAME=VALUE",
+      .help = "set a group config by Kafka's name; NAME= restores its default; may be given several times",
+      .reader = into_configs(options.log.configs, "share.delivery.count.limit=3"),
+      .may_repeat = true};
+  config.excludes = {"--topic", "--remove"};
+  group.flags.push_back(std::move(config));
   group.flags.push_back({.names = "--remove",
                          .help = "remove the group and all its committed offsets, or only those in --topic",
                          .reader = settings::into_switch(options.log.removes),
@@ -225,7 +237,8 @@ settings::Command define_reader(Options& options) {
   group.footer =
       "Stop a group's Kafka consumers before you reset or remove it.\n"
       "  bellwetherctl group billing --topic orders --to earliest\n"
-      "  bellwetherctl group billing --topic orders --partition 1 --shift +1 --dry-run";
+      "  bellwetherctl group billing --topic orders --partition 1 --shift +1 --dry-run\n"
+      "  bellwetherctl group mailers --config share.auto.offset.reset=earliest";
   return group;
 }
 

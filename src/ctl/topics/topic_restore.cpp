@@ -14,6 +14,7 @@
 #include "ctl/commands.hpp"
 #include "ctl/http_calls.hpp"
 #include "ctl/progress_line.hpp"
+#include "ctl/topics/queue_restore.hpp"
 #include "ctl/topics/topic_writer.hpp"
 #include "protocol/config_definitions.hpp"
 #include "protocol/plain_json.hpp"
@@ -42,13 +43,16 @@ class TopicRestore {
         writer_(options, name_, source.topic().partitions.size()) {}
 
   int run() {
-    const auto topic = check_never_written(options_, name_).and_then([this] { return create_topic(); });
+    const auto topic =
+        check_never_written(options_, name_).and_then([this] { return check_queues(); }).and_then([this] {
+          return create_topic();
+        });
     if (!topic) return not_done(topic.error().what);
     if (const auto copied = copy_partitions(); !copied)
       return not_done(copied.error().what + ". Remove the topic " + name_ + " before you try again");
     set_configs_of_copy(options_, name_, later_configs_);
     const auto failures = std::erase_if(
-        groups_, [&](const auto& group) { return !commit(group.first, group.second, topic->id); });
+        groups_, [&](const auto& group) { return !restore_group(group.first, group.second, topic->id); });
     if (failures > 0)
       warn("all messages are restored; --no-groups restores a topic without touching its groups");
     return print(options_.json ? in_json() : in_words()) != 0 || failures > 0 ? 1 : 0;
@@ -56,6 +60,15 @@ class TopicRestore {
 
  private:
   using Offsets = client::OffsetCommits::Offsets;
+
+  const state::ConsumerGroups& backed_up_groups() const { return source_.state().store().readers(); }
+  bool is_share(const std::string& group) const { return backed_up_groups().find(group)->is_share(); }
+
+  // Under its former name the topic would reach the workers even if the groups are left alone.
+  Result<void> check_queues() const {
+    if (options_.no_groups && name_ != source_.topic().name) return {};
+    return check_no_workers(options_, backed_up_groups(), source_.topic());
+  }
 
   Result<TopicFacts> create_topic() {
     const state::Topic& topic = source_.topic();
@@ -110,7 +123,7 @@ class TopicRestore {
   void begin_partition(const state::Partition& partition) {
     next_ = 0;
     if (options_.no_groups) return;
-    source_.state().store().readers().visit([&](const state::ConsumerGroup& group) {
+    backed_up_groups().visit([&](const state::ConsumerGroup& group) {
       if (const state::CommittedOffset* committed = group.find(partition.id))
         untranslated_.emplace(committed->next, group.name());
     });
@@ -145,25 +158,39 @@ class TopicRestore {
       groups_.try_emplace(group->second, source_.topic().partitions.size()).first->second[partition] = next_;
   }
 
-  // Returns false after it has printed the commands that set the offsets later.
-  bool commit(const std::string& group, const Offsets& offsets, TopicId topic) const {
+  // Returns false after it has printed the commands that set the offsets or configs later.
+  bool restore_group(const std::string& group, const Offsets& offsets, TopicId topic) const {
+    Options at_members = options_;
+    at_members.members = writer_.members();
+    const auto configured = restore_group_configs(at_members, *backed_up_groups().find(group));
+    if (!configured) warn(configured.error().what);
+    const auto moved = is_share(group) ? restore_starts(at_members, group, name_, topic, offsets)
+                                       : commit(group, offsets, topic);
+    if (!moved) warn_of_unset_offsets(group, offsets, moved.error());
+    return configured && moved;
+  }
+
+  Result<void> commit(const std::string& group, const Offsets& offsets, TopicId topic) const {
     client::OffsetCommits commits(group, name_, client::OffsetCommits::IfPassed::fails);
     const auto outcome = ask_members(writer_.members(), options_.timeout, [&](client::HttpClient& http) {
       return commits.commit(http, terms_about_logs(), topic, offsets);
     });
-    if (outcome && outcome->status == 200) return true;
+    if (outcome && outcome->status == 200) return {};
     const auto refusal = outcome ? json_about_logs(*outcome) : outcome.error().last.and_then(json_about_logs);
-    std::string text = "the offsets of " + printable(group) + " are not restored: " + refusal.error().what +
-                       ". To set them:";
+    return tl::unexpected(refusal.error());
+  }
+
+  void warn_of_unset_offsets(const std::string& group, const Offsets& offsets, const Error& error) const {
+    std::string text =
+        "the offsets of " + printable(group) + " are not restored: " + error.what + ". To set them:";
     for (std::size_t partition = 0; partition < offsets.size(); ++partition) {
       if (!offsets[partition]) continue;
-      text += "\n  bellwetherctl group " + printable(settings::shell_word(group)) + " --create --topic " +
-              name_ + " --partition " + std::to_string(partition) + " --to " +
-              std::to_string(*offsets[partition]) + " --clusterip " + writer_.members().front() +
-              options_.login;
+      text += "\n  bellwetherctl group " + printable(settings::shell_word(group)) +
+              (is_share(group) ? " --share" : "") + " --create --topic " + name_ + " --partition " +
+              std::to_string(partition) + " --to " + std::to_string(*offsets[partition]) + " --clusterip " +
+              writer_.members().front() + options_.login;
     }
     warn(text);
-    return false;
   }
 
   std::string in_words() const {
@@ -173,7 +200,9 @@ class TopicRestore {
     text += keeps_offsets_ ? "\nthe messages have their former offsets\n"
                            : "\nthe messages have new offsets, from 0 and without gaps\n";
     for (const auto& [group, offsets] : groups_)
-      text += "the group " + printable(group) + " resumes at the same messages as before\n";
+      text += is_share(group)
+                  ? "the share group " + printable(group) + " resumes at its oldest unfinished jobs\n"
+                  : "the group " + printable(group) + " resumes at the same messages as before\n";
     return text;
   }
 

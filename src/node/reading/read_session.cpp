@@ -5,6 +5,7 @@
 #include <variant>
 
 #include "base/step_name.hpp"
+#include "node/reading/read_checks.hpp"
 #include "node/report/refusals.hpp"
 #include "protocol/limits.hpp"
 #include "records/abort_filter.hpp"
@@ -90,6 +91,7 @@ void ReadSession::fetch_committed_offsets() {
 void ReadSession::begin(const state::ConsumerGroup* committed) {
   const state::Topic* topic = service_.logs()->logs().find(request_.log);
   if (const auto error = refuse_topic(topic)) return fail(*error);
+  if (committed != nullptr && committed->is_share()) return fail(refuse_share_group(committed->name()));
   topic_ = topic->id;
   add_cursors(*topic);
   const auto& from = request_.from;
@@ -115,34 +117,7 @@ void ReadSession::begin(const state::ConsumerGroup* committed) {
 
 std::optional<ErrorAnswer> ReadSession::refuse_topic(const state::Topic* topic) const {
   if (topic == nullptr) return service_.logs()->no_such_topic(request_.log, grant_);
-  if (request_.log_id.value_or(topic->id) != topic->id) {
-    return refusal(ErrorCode::no_log,
-                   "the topic " + topic->name + " was removed, and another one has its name now",
-                   "read the new one from its beginning: the offsets of the old one mean nothing there");
-  }
-  const std::size_t partitions = topic->partitions.size();
-  if (request_.part && *request_.part >= partitions) {
-    return refusal(ErrorCode::no_log,
-                   "the topic " + topic->name + " has no partition " + std::to_string(*request_.part),
-                   "its partitions are 0 to " + std::to_string(partitions - 1));
-  }
-  const bool is_offset =
-      request_.from && request_.from->kind == ReadFrom::Kind::offset && request_.from->value > 0;
-  if (is_offset && !request_.part && partitions > 1) {
-    return refusal(ErrorCode::bad_packet,
-                   "the topic " + topic->name + " has " + std::to_string(partitions) +
-                       " partitions, and each has offsets of its own",
-                   "name the partition that the offset is of, or give an offset for each partition");
-  }
-  if (!request_.before.empty() && request_.before.size() != (request_.part ? 1 : partitions)) {
-    return refusal(ErrorCode::bad_packet, "before has the wrong number of offsets",
-                   "send one offset for each partition that is read");
-  }
-  if (request_.offsets.size() > (request_.part ? 1 : partitions)) {
-    return refusal(ErrorCode::bad_packet, "there are more offsets than partitions to read",
-                   "send one offset for each partition that is read");
-  }
-  return std::nullopt;
+  return refuse_read(request_, *topic);
 }
 
 // Returns true if only markers and aborted records were dropped after the cursor (TX22).

@@ -21,6 +21,38 @@ void keep_first_series(std::vector<Item>& items, IsBefore is_before) {
   items.erase(end, items.end());
 }
 
+struct JobSeries {
+  std::string_view group;
+  std::string_view topic;
+  state::ShareJobs jobs;
+};
+
+std::vector<JobSeries> job_series_of(const state::TopicsView& view, const state::ConsumerGroups& groups,
+                                     const state::LockCounts& locks) {
+  std::optional<state::TopicsView::Lags> lags;
+  std::vector<JobSeries> series;
+  // A token gets the sum of the jobs whose names it may not see, so that its alerts work, too.
+  std::optional<JobSeries> hidden;
+  groups.visit([&](const state::ConsumerGroup& group) {
+    if (!group.is_share()) return;
+    if (!lags) lags.emplace(view);
+    for (const auto& [topic, jobs] : state::jobs_by_topic(group, *lags, locks)) {
+      if (view.topics()[topic].may_be_named) {
+        series.push_back({group.name(), view.topics()[topic].name, jobs});
+        continue;
+      }
+      if (!hidden) hidden = JobSeries{hidden_name, hidden_name, {}};
+      hidden->jobs += jobs;
+    }
+  });
+  if (hidden) series.push_back(*hidden);
+  keep_first_series(series, [](const JobSeries& left, const JobSeries& right) {
+    return std::tie(right.jobs.skipped, right.jobs.waiting, left.group, left.topic) <
+           std::tie(left.jobs.skipped, left.jobs.waiting, right.group, right.topic);
+  });
+  return series;
+}
+
 }  // namespace
 
 TopicCensus::TopicCensus(const state::Topics& topics, state::ConsumerGroups groups, const View& view,
@@ -110,6 +142,32 @@ void TopicCensus::add_stored(metrics::Exposition& exposition,
                     "1 for each topic whose retention the nodes' flags have cut short.", cut);
 }
 
+void TopicCensus::add_jobs(metrics::Exposition& exposition) const {
+  using Samples = std::vector<metrics::Exposition::Sample>;
+  using state::ShareJobs;
+  const std::vector<JobSeries> series = job_series_of(view_, groups_, locks_);
+  const auto samples_of = [&series](std::uint64_t ShareJobs::*count) {
+    Samples samples;
+    for (const auto& [group, topic, jobs] : series)
+      samples.push_back({{{"reader", metrics::label_of_name(group)}, {"log", std::string(topic)}},
+                         static_cast<double>(jobs.*count)});
+    return samples;
+  };
+  exposition.gauges("bellwether_queue_waiting_jobs",
+                    "Records that wait for a worker of a share group; only at the leader.",
+                    locks_ ? samples_of(&ShareJobs::waiting) : Samples());
+  exposition.gauges("bellwether_queue_running_jobs",
+                    "Records that the workers of a share group have locked; only at the leader.",
+                    locks_ ? samples_of(&ShareJobs::running) : Samples());
+  exposition.counters("bellwether_queue_dead_letters_total", "Failed records that got a dead letter.",
+                      samples_of(&ShareJobs::dead_letters));
+  exposition.counters("bellwether_queue_skipped_jobs_total", "Failed records that got no dead letter.",
+                      samples_of(&ShareJobs::skipped));
+  exposition.counters("bellwether_queue_lost_jobs_total",
+                      "Records that were deleted before a share group finished them.",
+                      samples_of(&ShareJobs::lost));
+}
+
 std::string TopicCensus::text() const {
   using Samples = std::vector<metrics::Exposition::Sample>;
   const std::vector<const Topic*> busiest = busiest_topics();
@@ -148,6 +206,7 @@ std::string TopicCensus::text() const {
   exposition.gauges("bellwether_reader_members", "Active Kafka consumers of each group.", members);
   exposition.gauges("bellwether_reader_lost_messages", "Messages that were deleted before a group read them.",
                     lost);
+  add_jobs(exposition);
   add_stored(exposition, busiest);
   return exposition.text();
 }

@@ -13,6 +13,7 @@
 #include "base/cost.hpp"
 #include "metrics/exposition.hpp"
 #include "state/consumer_groups.hpp"
+#include "state/group_progress.hpp"
 #include "state/topics_view.hpp"
 #include "storage/cleaner/disk_report.hpp"
 
@@ -37,6 +38,9 @@ class TopicCensus {
               std::vector<Stored> stored = {},
               std::shared_ptr<const storage::DiskReport> disk = std::make_shared<storage::DiskReport>());
 
+  // Without the locks, the text has no series of waiting and running jobs.
+  void set_locks(state::LockCounts locks) { locks_ = std::move(locks); }
+
   Cost cost() const;
   std::string text() const;
 
@@ -53,9 +57,11 @@ class TopicCensus {
   using Measure = decltype(&state::TopicsView::Lags::of);
   std::vector<Lag> greatest_lags(Measure measure) const;
   void add_stored(metrics::Exposition& exposition, const std::vector<const Topic*>& busiest) const;
+  void add_jobs(metrics::Exposition& exposition) const;
 
   state::TopicsView view_;
   state::ConsumerGroups groups_;
+  state::LockCounts locks_;
   std::vector<Stored> stored_;
   std::shared_ptr<const storage::DiskReport> disk_;
 };

@@ -1,4 +1,5 @@
 // Fields and dialogs. The page changes the cluster only from a dialog.
+import { go } from "./address.js";
 import { byId, html, setText } from "./dom.js";
 import { bar, button } from "./widgets.js";
 import { visible } from "./words.js";
@@ -26,12 +27,17 @@ function notify(text) {
 
 // Opens a dialog. `act` gets the values of its fields and returns a notice, which closes the dialog. If `act` throws or returns
 // nothing, the dialog stays open with what was typed. The promise resolves to the notice, or to "" if the user cancels.
+// The user may cancel or go elsewhere while `act` waits for the member. So `act` navigates and opens a further dialog only with
+// its second argument, {go, openDialog}, which does nothing then.
 // Cancel is the first button, so that it has the focus in a dialog without fields and a stray Enter destroys nothing.
 export function openDialog({ title, content, action, destroys = false, act }) {
   const problem = html("output", { role: "alert" });
   const form = html("form", { class: "stack", onsubmit }, html("h2", {}, visible(title)), content, problem,
     bar(button("Cancel", () => dialog.close()), html("button", { class: destroys ? "danger" : "primary" }, action)));
   const dialog = html("dialog", { "aria-label": visible(title) }, form);
+  // The router removes the dialog, but only a moment after the address has changed.
+  const view = location.hash.split("?")[0];
+  const ifStillHere = (step) => (target) => (dialog.isConnected && location.hash.split("?")[0] === view ? step(target) : undefined);
 
   async function onsubmit(event) {
     event.preventDefault();
@@ -39,7 +45,7 @@ export function openDialog({ title, content, action, destroys = false, act }) {
     form.ariaBusy = "true";
     setText(problem, "");
     try {
-      const notice = await act(valuesOf(form));
+      const notice = await act(valuesOf(form), { go: ifStillHere(go), openDialog: ifStillHere(openDialog) });
       if (!notice) return;
       dialog.close(notice);
       notify(notice);

@@ -1,10 +1,11 @@
-// The list of consumer groups, and one group with its lag, its members and the owner of each partition.
-import { addressOf, go } from "./address.js";
+// The list of groups, and one group with its lag, its members and the owner of each partition. A share group has jobs instead.
+import { addressOf } from "./address.js";
 import { call, getLatest, path } from "./ask.js";
 import { html, patch } from "./dom.js";
 import { openDialog } from "./forms.js";
 import { may } from "./permissions.js";
 import { getProblems, problemList } from "./problems.js";
+import { configsTable, isShare, jobColumns, jobFacts, jobNotes } from "./queues.js";
 import { openReset } from "./reset.js";
 import { historyCard } from "./samples.js";
 import { heldBackIn, heldBackNote } from "./transactions.js";
@@ -25,23 +26,43 @@ const groupColumns = [
   numberColumn("Lag", ({ topics }) => sum(topics, "lag")),
 ];
 
+const shareGroupColumns = [...groupColumns.slice(0, 3), numberColumn("Workers", ({ members }) => members, count, "minor"), ...jobColumns];
+
+// Returns {content, show(groups)}. Share groups have a list of their own, if there are any.
+function groupLists(ifEmpty) {
+  const consumers = listing("Consumer groups", groupColumns, ifEmpty), queues = listing("Share groups", shareGroupColumns), holder = stack(), notes = stack();
+  holder.hidden = true;
+  function show(groups) {
+    const shareGroups = groups.filter(isShare);
+    consumers.element.hidden = groups.length > 0 && shareGroups.length === groups.length;
+    consumers.show(groups.filter((group) => !isShare(group)));
+    holder.hidden = shareGroups.length === 0;
+    if (holder.hidden) return;
+    if (!holder.hasChildNodes()) holder.append(html("h2", {}, "Share groups"), queues.element, notes);
+    queues.show(shareGroups);
+    patch(notes, jobNotes({ running: shareGroups[0].jobs.running }));
+  }
+  return { show, content: [consumers.element, holder] };
+}
+
 export function groupsView() {
-  const summary = stack(), list = listing("Consumer groups", groupColumns, "There are no groups. A group appears with its first commit.");
+  const summary = stack(), list = groupLists("There are no groups. A group appears with its first commit.");
   async function refresh() {
     const { groups } = await getLatest("/v1/groups");
     patch(summary, facts({ Groups: count(groups.length), Members: count(sum(groups, "members")), Lag: count(sum(groups, "lag")) }));
     list.show(groups);
   }
-  return { refresh, content: [heading(["Consumer groups"]), summary, list.element] };
+  return { refresh, content: [heading(["Groups"]), summary, ...list.content] };
 }
 
 export function groupsTab({ name }) {
-  const list = listing("Consumer groups", groupColumns, "No group has committed an offset in this topic.");
+  const list = groupLists("No group has committed an offset in this topic.");
   async function refresh() {
     const { groups } = await getLatest("/v1/groups");
-    list.show(groups.map((group) => ({ ...group, topics: group.topics.filter(({ topic }) => topic === name) })).filter(({ topics }) => topics.length > 0));
+    list.show(groups.map((group) => ({ ...group, topics: group.topics.filter(({ topic }) => topic === name) })).filter(({ topics }) => topics.length > 0)
+      .map((group) => ({ ...group, jobs: group.topics[0].jobs })));
   }
-  return { refresh, content: list.element };
+  return { refresh, content: list.content };
 }
 
 const remove = (name) => openDialog({
@@ -49,9 +70,9 @@ const remove = (name) => openDialog({
   content: warning("This deletes its committed offsets for good. Its consumers will then repeat or skip messages."),
   action: "Delete",
   destroys: true,
-  async act() {
+  async act(_, next) {
     await call("DELETE", path`/v1/groups/${name}`);
-    go(addressOf("groups"));
+    next.go(addressOf("groups"));
     return `Deleted ${name}.`;
   },
 });
@@ -70,17 +91,20 @@ function topicsOf(group) {
 function topicCard(group, { topic, offsets }, heldBack) {
   const largest = Math.max(...offsets.map((row) => row.lag));
   const ifCommitted = (cell) => (row) => (row.offset === undefined ? "–" : cell(row));
-  return card(stack(bar(html("h2", {}, link("topics", topic)), may("read", topic) && button("Reset offsets", () => openReset(group, topic))),
-    heldBackNote({ name: topic, heldBack })),
-  table(`Offsets in ${topic}`, [
-    { title: "Partition", cell: ({ partition }) => partition },
-    { title: "Lag", kind: "number", cell: ({ lag }) => share(lag, largest) },
-    { title: "Offset", kind: "number",
+  const positionColumns = [
+    { title: isShare(group) ? "Start" : "Offset", kind: "number",
       cell: ifCommitted(({ partition, offset }) => (may("read", topic) ? link("topics", topic, { partition, from: offset, open: offset }, count(offset)) : count(offset))) },
     { title: "End", kind: "number minor", cell: ({ end }) => count(end) },
+  ];
+  const columns = isShare(group) ? [...jobColumns, ...positionColumns] : [
+    { title: "Lag", kind: "number", cell: ({ lag }) => share(lag, largest) },
+    ...positionColumns,
     { title: "Owner", cell: ({ owner }) => (owner ? [html("bdi", { title: visible(owner.id) }, visible(owner.client_id)), " ", quiet(owner.host)] : quiet("none")) },
     { title: "Last commit", cell: ({ offset, committed }) => (committed ? ago(committed) : quiet(offset === undefined ? "never" : "unknown")) },
-  ], offsets.sort((a, b) => a.partition - b.partition)));
+  ];
+  return card(stack(bar(html("h2", {}, link("topics", topic)), may("read", topic) && button("Reset offsets", () => openReset(group.name, topic))),
+    heldBackNote({ name: topic, heldBack })),
+  table(`Offsets in ${topic}`, [{ title: "Partition", cell: ({ partition }) => partition }, ...columns], offsets.sort((a, b) => a.partition - b.partition)));
 }
 
 const memberColumns = [
@@ -92,7 +116,7 @@ const memberColumns = [
 ];
 
 export function groupView({ name, query }) {
-  const actions = bar(), summary = stack(), plot = historyCard("Lag", name), details = stack(), members = card();
+  const actions = bar(), summary = stack(), plot = historyCard("Lag", name), details = stack(), members = card(), configs = card();
   // A group can have thousands of partitions. With many topics it lists them, and shows the partitions of the chosen one.
   const list = listing("Topics", [{ ...nameColumn("Topic"), cell: ({ topic }) => link("groups", name, { topic }, topic) }, numberColumn("Lag", ({ lag }) => lag)]);
   list.element.hidden = true;
@@ -102,12 +126,14 @@ export function groupView({ name, query }) {
     const shown = topics.filter(({ topic }) => !hasMany || topic === query.topic);
     const heldBack = await Promise.all(shown.map(({ topic }) => heldBackIn(topic)));
     patch(actions, group.members === 0 && topics.every(({ topic }) => may("read", topic)) && button("Delete group", () => remove(name), { class: "danger" }));
-    patch(summary, facts({ Lag: count(totalLag), Members: count(group.members), Topics: count(topics.length) }), problemList(problems));
+    patch(summary, facts(isShare(group) ? jobFacts(group) : { Lag: count(totalLag), Members: count(group.members), Topics: count(topics.length) }),
+      isShare(group) && jobNotes(group.jobs), problemList(problems));
     plot.add(totalLag);
-    patch(details, shown.map((entry, i) => topicCard(name, entry, heldBack[i])));
+    patch(details, shown.map((entry, i) => topicCard(group, entry, heldBack[i])));
     list.element.hidden = !hasMany;
     if (hasMany) list.show(topics.map((entry) => ({ ...entry, name: entry.topic })));
     patch(members, group.consumers.length > 0 && [html("h2", {}, "Members"), table("Members", memberColumns, group.consumers)]);
+    patch(configs, configsTable(group));
   }
-  return { refresh, content: [heading([link("groups", "", {}, "Consumer groups"), visible(name)], actions), summary, plot.element, details, list.element, members] };
+  return { refresh, content: [heading([link("groups", "", {}, "Groups"), visible(name)], actions), summary, plot.element, details, list.element, members, configs] };
 }

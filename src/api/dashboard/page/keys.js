@@ -1,5 +1,5 @@
 // The key-value store: the keys under a prefix, the locks, the leases, and one key. Every write is a check-and-set.
-import { addressOf, go } from "./address.js";
+import { addressOf } from "./address.js";
 import { ask, call, get, ifLeaderless, path, withQuery } from "./ask.js";
 import { downloadButton, formatChoice, fromBase64, showBytes, toHex, toText, typedBytes } from "./bytes.js";
 import { html, patch } from "./dom.js";
@@ -29,9 +29,9 @@ const create = (prefix) => openDialog({
   title: "Create a key",
   content: [field("Key", "key", { value: prefix, required: true }), textField("Value", "value", 8), formatChoice()],
   action: "Create",
-  async act(typed) {
+  async act(typed, next) {
     await checkAndSet("PUT", { key: typed.key, revision: 0 }, typedBytes(typed));
-    go(addressOf("keys", typed.key));
+    next.go(addressOf("keys", typed.key));
     return `Created ${typed.key}.`;
   },
 });
@@ -44,9 +44,9 @@ function edit(record) {
     content: [textField("Value", "value", 12, text ?? toHex(record.value)), formatChoice(text === null ? "hex" : "text"),
       quiet(`Saving replaces the value, if the key is still at revision ${count(record.revision)}.`)],
     action: "Save",
-    async act(typed) {
+    async act(typed, next) {
       await checkAndSet("PUT", record, typedBytes(typed));
-      go();
+      next.go();
       return `Saved ${record.key}.`;
     },
   });
@@ -57,9 +57,9 @@ const remove = ({ key, revision, session }) => openDialog({
   content: html("p", {}, session && "This also takes the lock from its holder. ", "The value cannot be brought back."),
   action: "Delete",
   destroys: true,
-  async act() {
+  async act(_, next) {
     await checkAndSet("DELETE", { key, revision });
-    go(addressOf("keys", "", { prefix: folderOf(key) }));
+    next.go(addressOf("keys", "", { prefix: folderOf(key) }));
     return `Deleted ${key}.`;
   },
 });

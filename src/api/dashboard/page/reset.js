@@ -1,5 +1,4 @@
 // Resets a group's offsets in a topic: a dry run first, and then exactly the offsets that the preview has shown.
-import { go } from "./address.js";
 import { call, get, path } from "./ask.js";
 import { choice, field, openDialog } from "./forms.js";
 import { placeOf } from "./place.js";
@@ -31,24 +30,25 @@ const previewColumns = [
   { title: "Effect", cell: effectOf },
 ];
 
-async function preview(group, topic, { to, value, partition }) {
+async function preview(group, topic, { to, value, partition }, review) {
   const { id, partitions } = await get(path`/v1/topics/${topic}`);
   if (to === "offset" && partition === "" && partitions > 1) throw new Error("An offset belongs to one partition. Enter its number.");
   const move = (fields) => call("PUT", path`/v1/groups/${group}/${topic}`,
     { ...fields, partition: partition === "" ? undefined : Number(partition), topic_id: id, back: true, create: false });
-  const { members, offsets } = await move({ ...moveOf(to, value), dry_run: true });
+  const { members, offsets, type } = await move({ ...moveOf(to, value), dry_run: true });
   const heldBack = await heldBackIn(topic);
   const skipsHeld = offsets.some((row) => row.offset > Math.max(row.previous, heldBack.get(row.partition) ?? Infinity));
-  return openDialog({
+  return review.openDialog({
     title: `Reset ${group} in ${topic}?`,
     content: [table("Preview", previewColumns, offsets),
       skipsHeld && warning("An open transaction holds back these messages. Moving the group does not help, and may skip good messages. Abort the transaction instead."),
+      type === "share" && warning("All jobs from the new offsets on are delivered, including the finished ones."),
       members > 0 && warning(`The group has ${plural(members, "active member")}. Stop its consumers first, or the reset is refused.`)],
     action: "Reset",
     destroys: true,
-    async act() {
+    async act(_, next) {
       await move({ offset: offsets.map(({ offset }) => offset) });
-      go();
+      next.go();
       return `Reset ${plural(offsets.length, "partition")} of ${topic}.`;
     },
   });
@@ -65,6 +65,6 @@ export function openReset(group, topic) {
     title: `Reset the offsets of ${group} in ${topic}`,
     content: [bar(target, field("Partition", "partition", { type: "number", min: 0, placeholder: "all" })), value],
     action: "Preview",
-    act: (typed) => preview(group, topic, typed),
+    act: (typed, next) => preview(group, topic, typed, next),
   });
 }

@@ -1,5 +1,4 @@
 // The dialog that sends one message to a topic.
-import { go } from "./address.js";
 import { call, path, withQuery } from "./ask.js";
 import { formatChoice, toBase64, typedBytes } from "./bytes.js";
 import { checkbox, choice, field, openDialog, partitionChoices, textField } from "./forms.js";
@@ -22,7 +21,7 @@ export function openSend({ name, partitions }) {
       textField("Headers, one name=value on each line", "headers", 2),
       checkbox("Send a tombstone, which deletes the key from a compacted topic", "tombstone")],
     action: "Send",
-    async act(typed) {
+    async act(typed, next) {
       if (typed.tombstone && (typed.key === "" || typed.value !== "")) throw new Error("A tombstone needs a key, and has no value.");
       const value = typed.tombstone ? { message: null } : { base64: toBase64(typedBytes(typed)) };
       const record = { key: typed.key || undefined, ...value, headers: typed.headers.split("\n").filter(Boolean).map(headerOf) };
@@ -30,7 +29,7 @@ export function openSend({ name, partitions }) {
       if (!attempts.has(attempt)) attempts.set(attempt, crypto.getRandomValues(new Uint32Array(4)).join("-"));
       const { partition, offset } = await call("POST", withQuery(path`/v1/topics/${name}/records`, { partition: typed.partition }), record,
         { "Idempotency-Key": attempts.get(attempt) });
-      go();
+      next.go();
       return offset === null ? "Stored." : `Stored at offset ${count(offset)} of partition ${partition}.`;
     },
   });

@@ -1,5 +1,5 @@
 // A topic's settings, and its deletion. Any change can cost messages or their order, so each is confirmed with its consequence.
-import { addressOf, go } from "./address.js";
+import { addressOf } from "./address.js";
 import { call, path } from "./ask.js";
 import { html, patch } from "./dom.js";
 import { choice, field, openDialog } from "./forms.js";
@@ -64,18 +64,18 @@ const change = (topic, setting) => openDialog({
   title: `${setting.label} of ${topic.name}`,
   content: setting.fields(topic[setting.id]),
   action: "Review",
-  async act({ policy, amount, unit = 1 }) {
+  async act({ policy, amount, unit = 1 }, review) {
     const value = policy ?? (amount === "" ? null : amount * unit);
     const canCount = setting.id === "retention_ms" && value !== null && topic.cleanup !== "compact" && may("read", topic.name);
-    return openDialog({
+    return review.openDialog({
       title: `Change ${topic.name}?`,
       content: [html("p", {}, `${setting.label}: from ${inWords(setting, topic[setting.id])} to ${inWords(setting, value)}`),
         value !== null && warning(setting.effect, canCount && await lossByRetention(topic, value))],
       action: "Apply",
       destroys: true,
-      async act() {
+      async act(_, next) {
         await call("PUT", path`/v1/topics/${topic.name}`, { [setting.id]: value });
-        go();
+        next.go();
         return `Changed ${topic.name}.`;
       },
     });
@@ -87,22 +87,22 @@ const confirmByName = (name, action, consequence, act) => openDialog({
   content: [warning(consequence), field("Type the topic's name to confirm", "topic")],
   action,
   destroys: true,
-  async act({ topic }) {
+  async act({ topic }, next) {
     if (topic !== name) throw new Error(`Type ${name} to ${action.toLowerCase()} this topic.`);
-    return act();
+    return act(next);
   },
 });
 
-const remove = ({ name, messages }) => confirmByName(name, "Delete", `This deletes ${plural(messages, "message")} and the groups' offsets for good.`, async () => {
+const remove = ({ name, messages }) => confirmByName(name, "Delete", `This deletes ${plural(messages, "message")} and the groups' offsets for good.`, async (next) => {
   await call("DELETE", path`/v1/topics/${name}`);
-  go(addressOf("topics"));
+  next.go(addressOf("topics"));
   return `Deleted ${name}.`;
 });
 
 const empty = ({ name, messages }) => confirmByName(name, "Empty",
-  `This deletes all of its messages for good, now ${count(messages)}. The topic keeps its settings and its groups.`, async () => {
+  `This deletes all of its messages for good, now ${count(messages)}. The topic keeps its settings and its groups.`, async (next) => {
     await call("DELETE", path`/v1/topics/${name}/records`);
-    go();
+    next.go();
     return `Emptied ${name}.`;
   });
 

@@ -1,5 +1,5 @@
 // The list of topics, and one topic with its tabs. A tab is a view whose refresh gets the topic.
-import { addressOf, go } from "./address.js";
+import { addressOf } from "./address.js";
 import { call, getLatest, path } from "./ask.js";
 import { html, patch } from "./dom.js";
 import { field, openDialog } from "./forms.js";
@@ -20,11 +20,11 @@ const create = () => openDialog({
   title: "Create a topic",
   content: [field("Name", "topic", { required: true }), partitionsField(1)],
   action: "Create",
-  async act({ topic, amount }) {
+  async act({ topic, amount }, next) {
     // The same request would add partitions to an existing topic.
     if ((await listTopics()).some(({ name }) => name === topic)) throw new Error("This topic exists already.");
     await call("PUT", path`/v1/topics/${topic}`, { partitions: Number(amount) });
-    go(addressOf("topics", topic));
+    next.go(addressOf("topics", topic));
     return `Created ${topic}.`;
   },
 });

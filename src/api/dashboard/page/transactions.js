@@ -1,5 +1,4 @@
 // Open Kafka transactions. Each holds back the read_committed consumers of the partitions that it has written to.
-import { go } from "./address.js";
 import { call, get, ifLeaderless, path } from "./ask.js";
 import { html, patch } from "./dom.js";
 import { openDialog } from "./forms.js";
@@ -31,9 +30,9 @@ const abort = (id) => openDialog({
   content: warning("This aborts the transaction that is open under this id when you confirm. Its producer gets an error, and read_committed consumers skip its messages."),
   action: "Abort",
   destroys: true,
-  async act() {
+  async act(_, next) {
     await call("DELETE", path`/v1/transactions/${id}`);
-    go();
+    next.go();
     return `Aborted ${id}.`;
   },
 });

@@ -5,6 +5,7 @@
 #include "api/http/message_query.hpp"
 #include "api/http/query_names.hpp"
 #include "protocol/command.hpp"
+#include "protocol/group_configs.hpp"
 
 namespace bellwether::http {
 
@@ -35,6 +36,10 @@ bool read_reset_field(std::string_view name, const Json& value, OffsetReset& res
     reset.to = OffsetReset::To::shift;
     reset.shift = value.get<std::int64_t>();
     return true;
+  }
+  if (name == "type") {
+    reset.is_share = value == "share";
+    return reset.is_share;
   }
   if (!value.is_boolean() || (name != "back" && name != "dry_run" && name != "create")) return false;
   (name == "back"      ? reset.may_rewind
@@ -68,13 +73,15 @@ tl::expected<OffsetReset, Refusal> read_offset_reset(std::string_view body, std:
                                     {"back"},
                                     {"shift"},
                                     {"dry_run"},
-                                    {"create"}},
+                                    {"create"},
+                                    {"type"}},
                                    example);
   if (!object) return tl::unexpected(object.error());
   if (object->count("offset") + object->count("since") + object->count("shift") != 1)
     return not_understood(R"(the body needs exactly one of "offset", "since" and "shift")", example);
   OffsetReset reset;
-  reset.is_reset = object->contains("shift") || object->contains("dry_run") || object->contains("create");
+  reset.is_reset = object->contains("shift") || object->contains("dry_run") || object->contains("create") ||
+                   object->contains("type");
   for (const auto& [name, value] : object->get_ref<const Json::object_t&>()) {
     if (name == "offset" && read_next(value, reset)) continue;
     if (name == "since" && value.is_string()) {
@@ -94,6 +101,24 @@ tl::expected<OffsetReset, Refusal> read_offset_reset(std::string_view body, std:
   }
   reset.may_rewind = reset.may_rewind || reset.shift < 0;
   return reset;
+}
+
+tl::expected<std::string, Refusal> read_group_configs(std::string_view body) {
+  constexpr std::string_view example =
+      R"(send {"configs":{"share.delivery.count.limit":"3"}}; null restores a default)";
+  const auto object = parse_object(body, {{"configs"}}, example);
+  if (!object) return tl::unexpected(object.error());
+  const auto configs = object->find("configs");
+  if (configs == object->end() || !configs->is_object())
+    return not_understood(R"("configs" is not an object)", example);
+  std::string edits;
+  for (const auto& [name, value] : configs->get_ref<const Json::object_t&>()) {
+    const std::string text = value.is_string() ? value.get<std::string>() : value.dump();
+    const auto edit = value.is_null() ? group_config_edit(name, std::nullopt) : group_config_edit(name, text);
+    if (!edit) return not_understood(edit.error(), "no config was changed");
+    edits += *edit;
+  }
+  return edits;
 }
 
 }  // namespace bellwether::http

@@ -24,10 +24,14 @@ struct OffsetReset {
   std::int64_t shift = 0;
   bool is_dry_run = false;
   bool may_create = true;
-  // The body has "shift", "dry_run" or "create", which no consumer sends with a commit.
+  // The group has to be a share group, and is created as one.
+  bool is_share = false;
+  // The body has "shift", "dry_run", "create" or "type", which no consumer sends with a commit.
   bool is_reset = false;
 };
 // `now_ms` is what a time such as 2h counts from.
 tl::expected<OffsetReset, Refusal> read_offset_reset(std::string_view body, std::uint64_t now_ms);
+// Returns the edits for command::ConfigureGroup.
+tl::expected<std::string, Refusal> read_group_configs(std::string_view body);
 
 }  // namespace bellwether::http

@@ -12,6 +12,7 @@
 #include "base/printable.hpp"
 #include "protocol/json_writer.hpp"
 #include "service/audit.hpp"
+#include "service/lock_counts.hpp"
 #include "service/store_service.hpp"
 #include "settings/suggestion.hpp"
 
@@ -37,20 +38,23 @@ void with_groups(const TopicCall::Ptr& call, std::function<void(const state::Con
                                std::move(found));
 }
 
-// As with Kafka's DescribeGroups, a token sees the members only if it may read all topics of the group. An operator sees them, too.
-service::GroupMembers::Decode visible_members(const TopicCall& call, const state::ConsumerGroup* group) {
+// As with Kafka's DescribeGroups, a token sees the members and configs only if it may read all topics of the group. An
+// operator sees them, too.
+bool may_see_details(const TopicCall& call, const state::ConsumerGroup* group) {
   const auto topic_of = [&topics = call.topics()](PartitionId id) {
     const state::Partition* partition = topics.find(id);
     return partition == nullptr ? std::nullopt
                                 : std::optional<std::string_view>(topics.find(partition->topic_id)->name);
   };
-  const auto may_see = [&] {
-    if (!service::refuse(call.grant(), access::Right::operate)) return true;
-    return !service::refuse(call.grant(), access::Right::read) &&
-           !service::refuse_partitions(call.grant(), service::partitions_read_by(group), topic_of);
-  };
+  if (!service::refuse(call.grant(), access::Right::operate)) return true;
+  return !service::refuse(call.grant(), access::Right::read) &&
+         !service::refuse_partitions(call.grant(), service::partitions_read_by(group), topic_of);
+}
+
+service::GroupMembers::Decode visible_members(const TopicCall& call, const state::ConsumerGroup* group) {
   const auto source = call.service().group_members();
-  if (source && group != nullptr && group->members() > 0 && may_see()) return source->members_of(*group);
+  if (source && group != nullptr && group->members() > 0 && may_see_details(call, group))
+    return source->members_of(*group);
   return [] { return std::vector<service::GroupMember>(); };
 }
 
@@ -61,7 +65,8 @@ void with_confirmed_groups(const TopicCall::Ptr& call,
                            std::function<void(const state::ConsumerGroups&, GroupsJson)> done) {
   with_groups(call, [call, done = std::move(done)](const state::ConsumerGroups& groups) {
     done(groups, GroupsJson(call->topics(), *call->service().logs(), call->grant(),
-                            vocabulary_of(call->request()), service::assigned_topics_at(call->service())));
+                            vocabulary_of(call->request()), service::assigned_topics_at(call->service()),
+                            service::lock_counts_at(call->service(), groups)));
   });
 }
 
@@ -74,16 +79,27 @@ void begin_to_list_groups(const TopicCall::Ptr& call) {
   });
 }
 
+// Configs belong to a name, so they may exist before a group and after it (QU2).
+Refusal absent_group(std::string_view name, std::string_view configs) {
+  Refusal refusal = no_such_group(name);
+  if (!configs.empty()) refusal.why.hint = "a new group of this name gets the configs";
+  for (const auto& [config, value] : list_configs(configs))
+    refusal.why.hint += " " + printable(config) + "=" + printable(value);
+  return refusal;
+}
+
 void begin_to_show_group(const TopicCall::Ptr& call) {
   const auto name = group_in_path(call->request());
   if (!name) return call->refuse(name.error());
   with_confirmed_groups(call, [call, name = *name](const state::ConsumerGroups& groups, GroupsJson text) {
     const state::ConsumerGroup* group = groups.find(name);
-    if (group == nullptr) return call->refuse(no_such_group(name));
+    std::string configs(groups.configs_of(name));
+    if (!configs.empty() && !may_see_details(*call, group)) configs.clear();
+    if (group == nullptr) return call->refuse(absent_group(name, configs));
     const Cost cost{.records = group->offset_count() + group->members() + text.partitions(),
                     .bytes = group->bytes()};
-    auto write = [group = *group, text = std::move(text), members = visible_members(*call, group)] {
-      return text.of_one(group, members());
+    auto write = [group = *group, configs, text = std::move(text), members = visible_members(*call, group)] {
+      return text.of_one(group, members(), configs);
     };
     call->service().workers().run(cost, std::move(write), [call, name](std::optional<std::string> json) {
       json ? call->answer(*std::move(json)) : call->refuse(no_such_group(name));
@@ -105,6 +121,8 @@ struct Moving {
 
   const state::CommittedOffset* previous(PartitionId id) const { return before ? before->find(id) : nullptr; }
   bool is_commit() const { return !move.is_reset && move.to == OffsetReset::To::offsets; }
+  // A consumer's commit never counts as the reset of a share group, so the store refuses it (QU1).
+  bool is_share() const { return move.is_share || (before && before->is_share()); }
   std::uint32_t partition_number(std::size_t at) const {
     return move.partition.value_or(0) + static_cast<std::uint32_t>(at);
   }
@@ -119,6 +137,11 @@ FailedOperation failure_of(const Outcome& failed) {
 
 Refusal refusal_of(const FailedOperation& failure, std::string_view group) {
   if (failure.why == FailedOperation::Why::group_absent) return no_such_group(group);
+  if (failure.why == FailedOperation::Why::other_kind) {
+    return refuse(409, ErrorCode::refused,
+                  "the group " + printable(group) + " was replaced by one of another type",
+                  "look at it again");
+  }
   if (failure.why == FailedOperation::Why::groups_full) {
     return refuse(507, ErrorCode::store_full,
                   "groups with active consumers have reached the limit for groups",
@@ -175,6 +198,15 @@ Refusal would_go_back(const FailedOperation& failure, const Moving& moving) {
                 "to read messages again, add \"back\":true");
 }
 
+Refusal of_other_kind(const Moving& moving) {
+  const std::string group = "the group " + printable(moving.group);
+  if (moving.is_share())
+    return refuse(409, ErrorCode::refused, group + " is a consumer group",
+                  "remove it first, or give the share group another name");
+  return refuse(409, ErrorCode::refused, group + " is a share group, which takes no commits",
+                R"(commit with another group; to reset this one, add "type":"share")");
+}
+
 // A client can compute the distance itself, unless a restore has skipped offsets in between.
 void write_distance(JsonWriter& out, Offset from, Offset to, const state::OffsetGaps& gaps) {
   if (from > to) std::swap(from, to);
@@ -185,6 +217,7 @@ std::string json_of_move(const Moving& moving, const FieldNames& words) {
   JsonWriter out;
   out.open_object().text(words.group, moving.group).word(words.topic, moving.topic);
   if (moving.move.is_reset) out.number("members", moving.before ? moving.before->members() : 0);
+  if (moving.is_share()) out.word("type", "share");
   out.open_list(words.offsets);
   for (std::size_t at = 0; at < moving.offsets.size(); ++at) {
     out.open_object().number(words.partition, moving.partition_number(at));
@@ -209,9 +242,13 @@ void preview(const TopicCall::Ptr& call, const Moving& moving) {
 }
 
 void commit_offsets(const TopicCall::Ptr& call, const Moving& moving) {
+  if (moving.before && moving.before->is_share() != moving.is_share())
+    return call->refuse(of_other_kind(moving));
   if (moving.move.is_dry_run) return preview(call, moving);
-  const command::CommitOffsets commit{moving.group, moving.offsets, moving.move.may_rewind};
-  const bool is_audited = !moving.is_commit() || service::rewinds(commit, moving.before.get());
+  const command::CommitOffsets commit{
+      moving.group, moving.offsets, moving.move.may_rewind, {.is_share = moving.is_share()}};
+  const bool is_audited =
+      !moving.is_commit() || moving.is_share() || service::rewinds(commit, moving.before.get());
   const std::string what = is_audited ? service::describe(commit, moving.before.get(), call->topics()) : "";
   auto ran = [call, moving, what](const tl::expected<Outcome, ErrorAnswer>& outcome) {
     call->resume();
@@ -220,6 +257,7 @@ void commit_offsets(const TopicCall::Ptr& call, const Moving& moving) {
     if (outcome->verdict == Outcome::Verdict::done)
       return call->answer(json_of_move(moving, vocabulary_of(call->request())));
     const FailedOperation failure = failure_of(*outcome);
+    if (failure.why == FailedOperation::Why::other_kind) return call->refuse(of_other_kind(moving));
     const bool goes_back = failure.why == FailedOperation::Why::behind;
     goes_back ? call->refuse(would_go_back(failure, moving)) : refuse_change(call, failure, moving.group);
   };
@@ -333,6 +371,35 @@ void begin_to_move_group(const TopicCall::Ptr& call) {
   });
 }
 
+void change_group_configs(const TopicCall::Ptr& call, const std::string& name, const std::string& edits,
+                          const std::string& configs_after) {
+  const command::ConfigureGroup change{name, edits};
+  auto ran = [call, name, configs_after,
+              what = service::describe(change)](const tl::expected<Outcome, ErrorAnswer>& outcome) {
+    call->resume();
+    call->audit(service::audit_of(what, outcome));
+    if (!outcome) return call->refuse(outcome.error());
+    if (outcome->verdict == Outcome::Verdict::done)
+      return call->answer(json_of_group_configs(name, configs_after));
+    refuse_change(call, failure_of(*outcome), name);
+  };
+  call->service().store()->run(change, call->grant(), std::move(ran), {.trace = call->request().trace});
+}
+
+void begin_to_configure_group(const TopicCall::Ptr& call) {
+  const auto name = group_in_path(call->request());
+  if (!name) return call->refuse(name.error());
+  const auto edits = read_group_configs(call->request().body());
+  if (!edits) return call->refuse(edits.error());
+  with_groups(call, [call, name = *name, edits = *edits](const state::ConsumerGroups& groups) {
+    const std::string after = edit_configs(groups.configs_of(name), edits);
+    // The command raises the cluster's level, which a request that changes nothing must not do.
+    if (after == groups.configs_of(name) && may_see_details(*call, groups.find(name)))
+      return call->answer(json_of_group_configs(name, after));
+    change_group_configs(call, name, edits, after);
+  });
+}
+
 void begin_to_remove_group(const TopicCall::Ptr& call) {
   const auto name = group_in_path(call->request());
   if (!name) return call->refuse(name.error());
@@ -380,6 +447,8 @@ void delete_offsets(const TopicCall::Ptr& call, const std::string& group,
 // Consumers of other topics may keep running. The generation makes the command fail if they have rebalanced meanwhile.
 void delete_unconsumed_offsets(const TopicCall::Ptr& call, const state::ConsumerGroup& group,
                                const std::string& topic, const std::vector<PartitionId>& partitions) {
+  // This is a reset for a share group, so all its workers have to stop.
+  if (group.is_share()) return delete_offsets(call, group.name(), partitions, {.is_share = true});
   const auto source = call->service().group_members();
   if (group.members() == 0 || !source) return delete_offsets(call, group.name(), partitions, {});
   auto look = [members = source->members_of(group), topic] { return may_consume(members(), topic); };
@@ -419,6 +488,10 @@ asio::awaitable<Response> list_readers(Request request, Manner& /*manner*/, Exch
 
 asio::awaitable<Response> show_reader(Request request, Manner& /*manner*/, Exchange& exchange) {
   return TopicCall::serve(std::move(request), exchange, begin_to_show_group);
+}
+
+asio::awaitable<Response> configure_group(Request request, Manner& /*manner*/, Exchange& exchange) {
+  return TopicCall::serve(std::move(request), exchange, begin_to_configure_group);
 }
 
 asio::awaitable<Response> move_reader(Request request, Manner& /*manner*/, Exchange& exchange) {

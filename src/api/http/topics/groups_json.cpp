@@ -7,15 +7,30 @@
 #include "base/printable.hpp"
 #include "protocol/json_writer.hpp"
 #include "protocol/plain_json.hpp"
+#include "protocol/topic_configs.hpp"
+#include "protocol/topic_name.hpp"
 
 namespace bellwether::http {
+namespace {
+
+void write_group_configs(JsonWriter& out, std::string_view configs) {
+  out.open_object("configs");
+  for (const auto& [name, value] : list_configs(configs)) {
+    // The writer does not escape names, and a client of the native protocol can store any.
+    if (is_log_name(name)) out.text(name, value);
+  }
+  out.close_object();
+}
+
+}  // namespace
 
 class GroupsJson::Writer {
  public:
   explicit Writer(const GroupsJson& text) : text_(text), words_(*text.words_), lags_(text.view_) {}
 
   // Returns false, and writes nothing, if the group is not shown. A listing passes no members, and gets no offsets.
-  bool add(const state::ConsumerGroup& group, const std::vector<service::GroupMember>* members) {
+  bool add(const state::ConsumerGroup& group, const std::vector<service::GroupMember>* members,
+           std::string_view configs = {}) {
     const auto& topics = text_.view_.topics();
     auto lag_by_topic = lags_.of(group);
     std::erase_if(lag_by_topic, [&topics](const auto& lag) { return !topics[lag.first].may_be_named; });
@@ -24,11 +39,14 @@ class GroupsJson::Writer {
     for (const auto& [topic, lag] : lag_by_topic) total_lag += lag;
     out.open_object().text("name", group.name()).number("members", group.members());
     if (members != nullptr && shows_consumers()) add_members(*members);
+    if (!configs.empty()) write_group_configs(out, configs);
+    const JobsByTopic jobs = add_total_jobs(group);
     out.number(words_.lag, total_lag).open_list(words_.topics);
     const auto lost_by_topic = lags_.lost_by(group);
     for (const auto& [topic, lag] : lag_by_topic) {
       out.open_object().word(words_.topic, topics[topic].name).number(words_.lag, lag);
       if (lost_by_topic.contains(topic)) out.number("lost", lost_by_topic.at(topic));
+      if (jobs.contains(topic)) add_jobs(jobs.at(topic));
       if (members != nullptr) add_offsets(group, topics[topic]);
       out.close_object();
     }
@@ -41,8 +59,30 @@ class GroupsJson::Writer {
   JsonWriter out;
 
  private:
+  using JobsByTopic = std::map<std::size_t, state::ShareJobs>;
+
   // The responses at /v1/readers stay as they were.
   bool shows_consumers() const { return &words_ == &standard_words; }
+
+  void add_jobs(const state::ShareJobs& jobs) {
+    out.open_object("jobs").number("waiting", jobs.waiting);
+    out.raw("running", text_.locks_ ? std::to_string(jobs.running) : "null").number("failed", jobs.failed());
+    out.number("dead_letters", jobs.dead_letters).number("skipped", jobs.skipped).number("lost", jobs.lost);
+    out.close_object();
+  }
+
+  // Writes and returns nothing for a consumer group.
+  JobsByTopic add_total_jobs(const state::ConsumerGroup& group) {
+    if (!group.is_share()) return {};
+    JobsByTopic by_topic = state::jobs_by_topic(group, lags_, text_.locks_);
+    state::ShareJobs total;
+    for (const auto& [topic, jobs] : by_topic) {
+      if (text_.view_.topics()[topic].may_be_named) total += jobs;
+    }
+    out.word("type", "share");
+    add_jobs(total);
+    return by_topic;
+  }
 
   void add_identity(const service::GroupMember& member) {
     out.text("id", member.id).text("client_id", member.client_id).text("host", member.host);
@@ -78,8 +118,10 @@ class GroupsJson::Writer {
     out.close_list().close_object();
   }
 
-  void add_owner(PartitionId partition) {
-    const auto owner = owners_.find(partition);
+  // All workers of a share group share each partition, so it has jobs instead of an owner.
+  void add_owner_or_jobs(const state::ConsumerGroup& group, const state::TopicsView::Partition& partition) {
+    if (group.is_share()) return add_jobs(state::jobs_in(group, partition, text_.locks_));
+    const auto owner = owners_.find(partition.id);
     if (owner == owners_.end()) return void(out.raw("owner", "null"));
     out.open_object("owner");
     add_identity(*owner->second);
@@ -99,7 +141,7 @@ class GroupsJson::Writer {
         if (!std::exchange(is_open, true)) out.open_list("uncommitted");
         out.open_object().word("topic", topic.name).number("partition", number);
         out.number("end", partition.next).number("lag", partition.kept_from(0));
-        add_owner(partition.id);
+        add_owner_or_jobs(group, partition);
         out.close_object();
       }
     }
@@ -114,11 +156,11 @@ class GroupsJson::Writer {
       if (committed == nullptr) continue;
       out.open_object().number(words_.partition, number).number(words_.offset, committed->next);
       out.number("end", partitions[number].next);
-      out.number(words_.lag, partitions[number].kept_from(committed->next));
+      out.number(words_.lag, state::lag_of(group, *committed, partitions[number]));
       if (shows_consumers()) {
         out.raw("committed",
                 committed->committed_ms > 0 ? '"' + rfc3339(committed->committed_ms) + '"' : "null");
-        add_owner(committed->part);
+        add_owner_or_jobs(group, partitions[number]);
       }
       out.close_object();
     }
@@ -133,13 +175,14 @@ class GroupsJson::Writer {
 
 GroupsJson::GroupsJson(const state::Topics& topics, const service::TopicService& topic_service,
                        const service::GrantPtr& grant, const FieldNames& words,
-                       state::TopicsView::AssignedTopics assigned_topics)
+                       state::TopicsView::AssignedTopics assigned_topics, state::LockCounts locks)
     : view_(topics,
             {.may_name = [&grant](std::string_view topic) { return service::may_use_log(grant, topic); },
              .first_kept = [&](PartitionId id) { return topic_service.start_offset(id, service::own_work); },
              .assigned_topics = std::move(assigned_topics)}),
       sees_all_(service::may_use_log(grant, {})),
-      words_(&words) {}
+      words_(&words),
+      locks_(std::move(locks)) {}
 
 std::string GroupsJson::of_all(const state::ConsumerGroups& groups) const {
   Writer writer(*this);
@@ -149,10 +192,17 @@ std::string GroupsJson::of_all(const state::ConsumerGroups& groups) const {
 }
 
 std::optional<std::string> GroupsJson::of_one(const state::ConsumerGroup& group,
-                                              const std::vector<service::GroupMember>& members) const {
+                                              const std::vector<service::GroupMember>& members,
+                                              std::string_view configs) const {
   Writer writer(*this);
-  if (!writer.add(group, &members)) return std::nullopt;
+  if (!writer.add(group, &members, configs)) return std::nullopt;
   return writer.out.take_line();
+}
+
+std::string json_of_group_configs(std::string_view name, std::string_view configs) {
+  JsonWriter out;
+  write_group_configs(out.open_object().text("name", name), configs);
+  return out.close_object().take_line();
 }
 
 std::string describe_members(const std::vector<service::GroupMember>& members) {

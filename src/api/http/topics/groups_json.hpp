@@ -12,6 +12,7 @@
 #include "service/rights.hpp"
 #include "service/topic_service.hpp"
 #include "state/consumer_groups.hpp"
+#include "state/group_progress.hpp"
 #include "state/topics_view.hpp"
 
 namespace bellwether::http {
@@ -22,13 +23,14 @@ class GroupsJson {
   // for all topics sees groups with neither committed offsets nor assignments (LG8).
   GroupsJson(const state::Topics& topics, const service::TopicService& topic_service,
              const service::GrantPtr& grant, const FieldNames& words,
-             state::TopicsView::AssignedTopics assigned_topics);
+             state::TopicsView::AssignedTopics assigned_topics, state::LockCounts locks = {});
 
   std::size_t partitions() const { return view_.partition_count(); }
   std::string of_all(const state::ConsumerGroups& groups) const;
   // Returns nullopt if the group is not shown.
   std::optional<std::string> of_one(const state::ConsumerGroup& group,
-                                    const std::vector<service::GroupMember>& members = {}) const;
+                                    const std::vector<service::GroupMember>& members = {},
+                                    std::string_view configs = {}) const;
 
  private:
   class Writer;
@@ -36,7 +38,10 @@ class GroupsJson {
   state::TopicsView view_;
   bool sees_all_ = false;
   const FieldNames* words_;
+  state::LockCounts locks_;
 };
+
+std::string json_of_group_configs(std::string_view name, std::string_view configs);
 
 // Names some of the members, and says when the last one times out if they have stopped.
 std::string describe_members(const std::vector<service::GroupMember>& members);

@@ -4,7 +4,9 @@
 #include <gtest/gtest.h>
 
 #include "../../service/fake_node.hpp"
+#include "api/problems/queue_rules.hpp"
 #include "service/waiting_clients.hpp"
+#include "state/share_window.hpp"
 
 namespace bellwether::problems::rules_test {
 namespace {
@@ -63,7 +65,7 @@ class Rules : public testing::Test {
     const state::TopicsView::Viewer viewer{
         [](std::string_view) { return true; }, [this](PartitionId) { return first_kept; },
         [](const auto&) { return state::TopicsView::Assignment{.topics = {"orders"}}; }};
-    return {state::TopicsView(topics, viewer), groups, transactions, now_ms()};
+    return {state::TopicsView(topics, viewer), groups, transactions, now_ms(), dead_letter_topics_in(topics)};
   }
   Report report() {
     Report result(query, read_silences(node.keys.store, now_ms()));
@@ -386,6 +388,76 @@ TEST_F(Rules, ATokenLearnsOnlyHowManyProblemsAreHidden) {
   EXPECT_THAT(report().json(0) + whole.metrics_text(query.grant), Not(HasSubstr("billing")));
   query.topic = "orders";
   EXPECT_THAT(report().json(0), HasSubstr(R"("hidden":0)"));
+}
+
+// The share group `mailers` has one worker, and begins at the first of the ten jobs in `orders`.
+class QueueRules : public Rules {
+ protected:
+  QueueRules() {
+    store(0, {});
+    EXPECT_FALSE(groups.run(command::StoreAssignment{.reader = "mailers", .terms = fence, .members = 1}));
+  }
+
+  void store(Offset start, const state::ShareWindow& window) {
+    const std::string metadata = window.encode();
+    EXPECT_FALSE(groups.run(
+        command::CommitOffsets{"mailers", {{partition("orders"), start, metadata}}, false, fence}));
+  }
+  void configure(std::string_view name, std::string_view value) {
+    EXPECT_FALSE(groups.run(command::ConfigureGroup{"mailers", config_edit(name, value)}));
+  }
+  static state::ShareWindow done_after_first(std::uint32_t count) {
+    state::ShareWindow window;
+    window.append({});
+    window.append({.state = state::ShareRecord::State::done}, count);
+    return window;
+  }
+
+  const command::GroupFence fence{.generation = 0, .is_share = true};
+};
+
+TEST_F(QueueRules, AChangedWindowIsProgressAndNoResetIsAdvised) {
+  for (std::uint32_t done = 1; done <= 3; ++done) {
+    store(0, done_after_first(done));
+    EXPECT_EQ(found(100s), "");
+  }
+  EXPECT_EQ(found(100s), "stalled-group mailers");
+  EXPECT_THAT(first().summary, HasSubstr("with a lag of 7"));
+  EXPECT_EQ(first().command, "bellwetherctl group mailers");
+}
+
+TEST_F(QueueRules, AJobMayTakeAsLongAsItsLock) {
+  configure("share.record.lock.duration.ms", "600000");
+  EXPECT_EQ(found(689s), "");
+  EXPECT_EQ(found(1s), "stalled-group mailers");
+}
+
+TEST_F(QueueRules, LostJobsCountOnceAndStayListedAfterTheStartHasMoved) {
+  store(0, done_after_first(3));
+  first_kept = 10;
+  EXPECT_EQ(found(), "lost-messages mailers");
+  store(10, {.totals = {.lost = 7}, .runs = {}});
+  EXPECT_EQ(found(59min), "lost-messages mailers");
+  EXPECT_THAT(first().summary, HasSubstr("has lost 7 jobs of orders"));
+  EXPECT_EQ(found(1min), "");
+  EXPECT_EQ(history.lost_messages, 7U);
+}
+
+TEST_F(QueueRules, ALossBetweenTwoLooksIsListedButNotAgainAfterARestart) {
+  store(10, {.totals = {.lost = 10}, .runs = {}});
+  EXPECT_EQ(found(), "lost-messages mailers");
+  history = {};
+  EXPECT_EQ(found(), "");
+}
+
+TEST_F(QueueRules, ADeadLetterTopicThatTakesNoLettersIsNamed) {
+  for (const auto& [topic, reason] : {std::pair<std::string, std::string>{"absent", " does not exist"},
+                                      {"legacy", " does not allow"},
+                                      {"orders", " is one that it takes jobs from"}}) {
+    configure("errors.deadletterqueue.topic.name", topic);
+    EXPECT_EQ(found(), "dead-letter-topic mailers");
+    EXPECT_THAT(first().summary, HasSubstr(topic + reason));
+  }
 }
 
 }  // namespace

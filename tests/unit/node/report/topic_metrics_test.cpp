@@ -76,6 +76,36 @@ TEST_F(LogMetrics, AReaderIsBehindByWhatItCanStillRead) {
   EXPECT_EQ(series_in(text, "bellwether_reader_behind_messages"), 1U);
 }
 
+TEST_F(LogMetrics, DivideTheLagOfAShareGroupIntoItsJobs) {
+  using State = state::ShareRecord::State;
+  const auto partitions = make("emails", {20, 5});
+  view.first_kept = [](PartitionId) { return Offset{2}; };
+  // Of the two deleted records, only the first was unfinished. The second partition has no start.
+  state::ShareWindow window{.totals = {.dead_letters = 30, .skipped = 40, .lost = 50}, .runs = {}};
+  window.append({});
+  window.append({State::done}, 4);
+  window.append({State::rejected, 1}, 2);
+  const std::string metadata = window.encode();
+  EXPECT_FALSE(groups.run(
+      command::CommitOffsets{"mailers", {{partitions[0], 0, metadata}}, false, {.is_share = true}}));
+  const auto has = [](const std::string& name, int value) {
+    return HasSubstr(name + R"({reader="mailers",log="emails"} )" + std::to_string(value) + "\n");
+  };
+  TopicCensus counted = census();
+  EXPECT_THAT(counted.text(), testing::AllOf(has("behind_messages", 15 + 3), has("dead_letters_total", 30),
+                                             has("skipped_jobs_total", 40), has("lost_jobs_total", 51)));
+  EXPECT_EQ(series_in(counted.text(), "bellwether_queue_waiting_jobs"), 0U);
+
+  state::LockCounts::value_type locks;
+  locks["mailers"][partitions[0]] = 6;
+  counted.set_locks(locks);
+  EXPECT_THAT(counted.text(), testing::AllOf(has("waiting_jobs", 15 + 3 - 6 - 2), has("running_jobs", 6)));
+
+  view.may_name = [](std::string_view) { return false; };
+  EXPECT_THAT(census().text(), Not(HasSubstr("mailers")));
+  EXPECT_EQ(series_in(census().text(), "bellwether_queue_skipped_jobs_total"), 1U);
+}
+
 TEST_F(LogMetrics, NameTheBusiestLogsAndTheReadersThatAreFurthestBehind) {
   for (std::uint32_t i = 1; i <= series_by_name_max; ++i) {
     const PartitionId partition = make("log" + std::to_string(i), {i + 1})[0];

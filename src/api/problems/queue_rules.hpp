@@ -1,0 +1,24 @@
+// api/problems/queue_rules.hpp: the parts of the rules for groups that apply only to share groups.
+// Threads: any.
+#pragma once
+
+#include "api/problems/rules.hpp"
+
+namespace bellwether::problems {
+
+// Returns TopicFacts::dead_letter_topics.
+std::map<std::string, bellwether::TopicRules> dead_letter_topics_in(const state::Topics& topics);
+// Reports a dead-letter topic that can take no letters of this group (QU11).
+void check_dead_letters(const state::ConsumerGroup& group, const TopicFacts& facts, Report& report);
+
+// Returns the history's entry for the partition, brought up to date. Adds the newly lost jobs to `counter`.
+History::LostJobs lost_jobs_of(const state::ConsumerGroup& group, const state::CommittedOffset& start,
+                               const state::TopicsView::Partition& partition, const History& history,
+                               Time now, std::uint64_t* counter = nullptr);
+Problem problem_of_lost_jobs(const state::ConsumerGroup& group, const std::string& topic, std::uint64_t jobs);
+
+// Completes the problem of a stalled share group that has workers. `is_dropped` says that none subscribes to the topic.
+void advise_workers(const state::ConsumerGroup& group, const state::CommittedOffset& start, bool is_dropped,
+                    Problem& stall);
+
+}  // namespace bellwether::problems
