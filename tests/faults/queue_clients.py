@@ -1,0 +1,210 @@
+"""A work queue under faults: a producer of jobs, and workers that accept, release, reject, stall and crash."""
+import collections
+import contextlib
+import random
+import time
+from collections.abc import Callable, Sequence
+from typing import Any
+
+from clients import Client
+from harness.cluster import Cluster
+from harness.curl import curl
+from harness.waiting import DEADLINE_S, until
+from kafka_test import one_part, part_in
+from queue_history import ATTEMPTS_MAX, Acknowledgement, DeadLetter, Delivery, JobId, QueueHistory, Verdict
+from small_kafka import API_VERSIONS, FETCH, LIST_OFFSETS, PRODUCE, Connection, batch
+from small_kafka_admin import CREATE_TOPICS
+from small_kafka_groups import FIND_COORDINATOR, codes_in
+from small_kafka_share import (ACCEPT, BATCH_OPTIMIZED, DESCRIBE_SHARE_OFFSETS, EARLIEST, RECORD_LIMIT, REJECT, RELEASE,
+                               SHARE_FETCH, Job, Worker, configure, records_in)
+from traffic import LATEST, BreakableConnection
+
+GROUP, JOBS, LETTERS = "workers", "jobs", "dead-jobs"
+PARTITIONS = 2
+WORKERS = 5
+LOCK_S = 2
+TIMEOUT_S = 5
+RETRY_S = 0.1
+CONFIGS = {**EARLIEST, "share.record.lock.duration.ms": 1000 * LOCK_S, "share.delivery.count.limit": ATTEMPTS_MAX,
+           "errors.deadletterqueue.topic.name": LETTERS, "errors.deadletterqueue.copy.record.enable": "true"}
+TYPES: dict[Verdict, int] = {"accept": ACCEPT, "release": RELEASE, "reject": REJECT}
+# Every worker releases a job with this suffix, so the job uses up its attempts.
+HOPELESS = b" hopeless"
+# Java's client throws at any other error of a partition (QU9).
+FETCH_ERRORS = {0, 3, 6, 29, 56, 100}
+TOPIC_ALREADY_EXISTS = 36
+
+
+def connect(address: str) -> Connection:
+    host, port = address.split(":")
+    kafka = BreakableConnection(int(port), host)
+    kafka.socket.settimeout(TIMEOUT_S)
+    return kafka
+
+
+def connect_to_leader(addresses: Sequence[str]) -> Connection:
+    with connect(random.choice(addresses)) as kafka:
+        found = kafka.ask(FIND_COORDINATOR, 3, key=GROUP)
+    if found["error"]:
+        raise ConnectionError("the node names no leader")
+    return connect(f"{found['host']}:{found['port']}")
+
+
+def has_share_groups(cluster: Cluster) -> bool:
+    """Returns False if --bin names the programs of a release without share groups."""
+    def calls() -> list[int]:
+        with connect(cluster.nodes[0].address) as kafka:
+            return [call["key"] for call in kafka.ask(API_VERSIONS, 0)["calls"]]
+    # The first releases have no topics, and do not speak Kafka's protocol at all.
+    has_topics = curl(cluster.nodes[0], "/v1/logs").status != 404
+    return has_topics and SHARE_FETCH.key in until(calls, "the node lists its calls")
+
+
+class JobProducer(Client):
+    every_s = RETRY_S
+
+    def __init__(self, history: QueueHistory, *arguments: Any) -> None:
+        super().__init__(*arguments)
+        self.history = history
+
+    def step(self) -> None:
+        with contextlib.suppress(OSError), connect_to_leader(self.addresses) as kafka:
+            while not self.stopped.wait(self.every_s) and self.produce(kafka):
+                pass
+
+    def produce(self, kafka: Connection) -> bool:
+        partition = self.random.randrange(PARTITIONS)
+        values = [b"%d%s" % (self.asked + number, HOPELESS * (self.random.random() < 0.02))
+                  for number in range(self.random.randint(1, 16))]
+        self.asked += len(values)
+        part = part_in(kafka.ask(PRODUCE, 9, topics=one_part(JOBS, index=partition, records=batch(values))))
+        if part["error"]:
+            return False
+        self.history.produced.extend([(JobId(partition, offset), value)
+                                      for offset, value in enumerate(values, part["offset"])])
+        return True
+
+
+class UnreliableWorker(Client):
+    def __init__(self, history: QueueHistory, *arguments: Any) -> None:
+        super().__init__(*arguments)
+        self.history = history
+        self.mishaps: collections.Counter[str] = collections.Counter()
+        self.worker = self.new_worker()
+
+    def new_worker(self) -> Worker:
+        return Worker(lambda: connect_to_leader(self.addresses), GROUP, [JOBS], version=self.random.choice((1, 2)))
+
+    def step(self) -> None:
+        with contextlib.suppress(OSError):
+            if jobs := self.fetch():
+                self.handle(jobs)
+                return
+        self.stopped.wait(RETRY_S)
+
+    def fetch(self) -> list[Job]:
+        # The worker sends few heartbeats, because their errors would lead it away from a deposed leader.
+        if not self.worker.assignment or time.monotonic() > self.worker.next_heartbeat + 4:
+            self.worker.heartbeat()
+        mode = self.random.choice((BATCH_OPTIMIZED, RECORD_LIMIT))
+        with self.worker.connected():
+            asked = time.monotonic()
+            jobs = self.worker.fetch(self.random.choice((1, 10, 50, 200)), max_wait_ms=500, mode=mode)
+        assert set(codes_in(self.worker.last)) <= FETCH_ERRORS, self.worker.last
+        self.history.deliveries.extend([Delivery(JobId(job.partition, job.offset), job.value, job.attempt, asked)
+                                        for job in jobs])
+        return jobs
+
+    def handle(self, jobs: list[Job]) -> None:
+        if self.random.random() < 0.02:
+            self.mishaps["stalls"] += 1
+            self.stopped.wait(LOCK_S * self.random.uniform(0.8, 1.5))
+        by_verdict = collections.defaultdict(list)
+        for job in jobs:
+            [verdict] = self.random.choices(list(TYPES), weights=(92, 6, 2))
+            by_verdict["release" if (job.value or b"").endswith(HOPELESS) else verdict].append(job)
+        for verdict, chosen in by_verdict.items():
+            if self.random.random() < 0.02:
+                self.crash()
+            if self.worker.session_epoch == 0:
+                return
+            self.acknowledge(chosen, verdict)
+
+    def crash(self) -> None:
+        self.mishaps["crashes"] += 1
+        self.close()
+        self.worker = self.new_worker()
+
+    def acknowledge(self, jobs: list[Job], verdict: Verdict) -> None:
+        confirmed = {}
+        with contextlib.suppress(OSError):
+            self.worker.acknowledge(jobs, TYPES[verdict])
+            confirmed = {part["index"]: time.monotonic() for topic in self.worker.last["topics"]
+                         for part in topic["parts"] if part["error"] == self.worker.last["error"] == 0}
+        self.history.acknowledgements.extend([
+            Acknowledgement(JobId(job.partition, job.offset), verdict, job.attempt, confirmed.get(job.partition))
+            for job in jobs])
+
+    def close(self) -> None:
+        self.worker.disconnect()
+
+
+class WorkQueue:
+    def __init__(self, cluster: Cluster, seed: int) -> None:
+        self.history = QueueHistory()
+        self.producer = JobProducer(self.history, "jobs", cluster.nodes, seed)
+        self.workers = [UnreliableWorker(self.history, f"worker{number}", cluster.nodes, seed)
+                        for number in range(WORKERS)]
+        self.clients = [self.producer, *self.workers]
+        self.retry(self.create, "the queue is created")
+
+    def retry(self, action: Callable[[Connection], bool], what: str, seconds: float = DEADLINE_S) -> None:
+        def attempt() -> bool:
+            with connect_to_leader(self.producer.addresses) as kafka:
+                return action(kafka)
+        until(attempt, what, seconds, RETRY_S)
+
+    @staticmethod
+    def create(kafka: Connection) -> bool:
+        takes_letters = {"name": "errors.deadletterqueue.group.enable", "value": "true"}
+        topics = [{"name": JOBS, "parts": PARTITIONS}, {"name": LETTERS, "parts": 1, "settings": [takes_letters]}]
+        codes = {topic["error"] for topic in kafka.ask(CREATE_TOPICS, 5, topics=topics)["topics"]}
+        return codes <= {0, TOPIC_ALREADY_EXISTS} and configure(kafka, GROUP, CONFIGS) == 0
+
+    def wait_for_progress(self, after: float, seconds: float) -> None:
+        """Without this wait, the next failover would hide a group that is stuck under the present leader."""
+        until(lambda: any(client.failure for client in self.clients) or any(
+            (one.confirmed or 0) > after for one in self.history.acknowledgements[-500:]),
+            "the queue's workers finish jobs again", seconds)
+
+    def check(self, seconds: float) -> list[str]:
+        """Stops the producer, lets the workers finish all jobs, and returns what is wrong."""
+        self.producer.finish()
+        self.retry(self.is_finished, "the share group has finished all jobs", seconds)
+        for worker in self.workers:
+            worker.stopped.set()
+        for worker in self.workers:
+            worker.finish()
+        self.retry(self.read_letters, "the dead letters are read")
+        return self.history.problems()
+
+    def is_finished(self, kafka: Connection) -> bool:
+        [group] = kafka.ask(DESCRIBE_SHARE_OFFSETS, 1, groups=[{"group": GROUP}])["groups"]
+        starts = {part["index"]: part["start"] for topic in group["topics"] for part in topic["parts"]}
+        return any(worker.failure for worker in self.workers) or all(
+            job.offset < starts.get(job.partition, 0) for job, _ in reversed(self.history.produced))
+
+    def read_letters(self, kafka: Connection) -> bool:
+        letters = self.history.letters
+        part = end = part_in(kafka.ask(LIST_OFFSETS, 7, topics=one_part(LETTERS, time=LATEST)))
+        while not part["error"] and len(letters) < end["offset"]:
+            part = part_in(kafka.ask(FETCH, 12, topics=one_part(LETTERS, offset=len(letters))))
+            for record in records_in(part["records"] or b""):
+                partition, offset, attempts = (int(record.headers[f"__dlq.errors.{name}"] or b"")
+                                               for name in ("partition", "offset", "delivery.count"))
+                letters.append(DeadLetter(JobId(partition, offset), record.value, attempts))
+        return not part["error"]
+
+    def summary(self) -> str:
+        crashes, stalls = (sum(worker.mishaps[name] for worker in self.workers) for name in ("crashes", "stalls"))
+        return f"{self.history.summary()}; workers crashed {crashes} times and stalled {stalls} times"
