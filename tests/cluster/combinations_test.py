@@ -23,6 +23,7 @@ from logs_restored_test import call
 from small_kafka import METADATA, PRODUCE, Connection, Fields, batch
 from small_kafka_admin import DELETE_RECORDS
 from small_kafka_groups import Consumer, codes_in, commit, places
+from small_kafka_share import EARLIEST, GAP, RELEASE, Job, Worker, configure, error_in, records_in
 from small_kafka_transactions import TRANSACTIONAL, Transactor
 from topic_model import NO_TRANSACTION, Message, Partition, Record, Topic, Transaction
 
@@ -31,6 +32,7 @@ STEPS = int(os.environ.get("BELLWETHER_STEPS", "16"))
 CLEANUPS = ("delete", "compact", "compact,delete")
 # With these settings nothing expires or is compacted, until an event asks for it.
 AT_REST = {"retention": "1d", "compact_after": "1d", "compact_within": "7d"}
+SHARE_CONFIGS = {**EARLIEST, "share.isolation.level": "read_committed", "share.record.lock.duration.ms": 3_600_000}
 POLICY_VIOLATION, INVALID_TXN_STATE = 44, 48
 Pairs = list[tuple[str | None, str | None]]
 
@@ -97,6 +99,8 @@ class Combinations(BackupTest):
         self.topics = [Topic(f"topic-{number}", cleanup, []) for number, cleanup in enumerate(CLEANUPS)]
         for topic in self.topics:
             self.create(topic)
+        with Connection(self.leader.port) as kafka:
+            self.assertEqual(0, configure(kafka, "workers", SHARE_CONFIGS))
 
     def test_readers_see_what_the_model_has(self) -> None:
         events = self.in_turns("event_")
@@ -418,6 +422,44 @@ class Combinations(BackupTest):
             for number, end in enumerate(self.offsets(topic, "next")):
                 self.assertEqual(0, commit(kafka, log=topic.name, offset=end, version=9, part=number, **member.name))
                 self.assertEqual(end, places(kafka, "members")[topic.name, number])
+
+    def read_as_worker(self, topic: Topic) -> None:
+        """A share consumer gets each committed record until it accepts it. It releases a few, for the next event."""
+        records = topic.records()
+        waiting = {one: records[one] for one in topic.committed() if not records[one].is_accepted}
+        released: list[Job] = []
+
+        def work() -> bool:
+            jobs = self.fetch_jobs(worker)
+            self.assertLessEqual(set(jobs), set(waiting))
+            for message, job in jobs.items():
+                record = waiting.pop(message)
+                self.assertEqual(1 + record.was_released, job.attempt, message)
+                # An unfinished record would hold back those after the gap of a restore.
+                holds_back = any(one.offset > job.offset + 1000 for one in waiting)
+                if job.offset % 3 == 0 and not record.was_released and not holds_back:
+                    record.was_released = True
+                    released.append(job)
+                else:
+                    record.is_accepted = True
+                    self.assertEqual(0, worker.acknowledge([job]))
+            return not waiting and not jobs
+        with Worker(lambda: Connection(self.leader.port), "workers", [topic.name]) as worker:
+            worker.join()
+            until(work, f"the worker has got {list(waiting)}")
+            self.assertEqual(0, worker.acknowledge(released, RELEASE))
+            worker.close()
+
+    def fetch_jobs(self, worker: Worker) -> dict[Message, Job]:
+        """Acknowledges the holes of compacted batches, as client libraries do."""
+        locked = {(job.partition, job.offset): job for job in worker.poll(max_wait_ms=5)}
+        self.assertEqual(0, error_in(worker.last))
+        sent = messages_of({"partition": part["index"], "offset": one.offset, "key": one.key and one.key.decode(),
+                            "message": one.value and one.value.decode()} for topic in worker.last["topics"]
+                           for part in topic["parts"] for one in records_in(part["records"] or b""))
+        jobs = {one: job for one in sent if (job := locked.pop((one.partition, one.offset), None))}
+        self.assertEqual(0, worker.acknowledge(locked.values(), GAP))
+        return jobs
 
     def read_events(self, topic: Topic) -> None:
         text = self.get(f"topics/{topic.name}/messages?follow=false", "text/event-stream")[1]

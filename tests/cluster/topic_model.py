@@ -28,6 +28,9 @@ class Record:
     acknowledged_ms: int
     is_compacted: bool = False
     was_open_when_deleted: bool = False
+    # The share group's worker has acknowledged the record in these ways.
+    was_released: bool = False
+    is_accepted: bool = False
 
 
 @dataclasses.dataclass

@@ -1,0 +1,348 @@
+"""Share groups through failovers, restores, full disks and upgrades."""
+import contextlib
+import itertools
+import os
+import re
+import signal
+import time
+
+from backup_test import BackupTest
+from case import OLD_PROGRAMS, programs, thorough, with_older_release
+from full_disk_test import SMALL, SmallDisk
+from harness import network, packets
+from harness.curl import curl
+from harness.waiting import until
+from kafka_test import FOR_EVER_MS, POLICY, STORAGE_ERROR, one_part, part_in
+from logs_restored_test import call
+from queue_case import LONG_LOCKS, QueueTest, attempts_of, values_of
+from small_kafka import API_VERSIONS, PRODUCE, batch
+from small_kafka_groups import FIND_COORDINATOR, LIST_GROUPS, OFFSET_COMMIT, Member, codes_in, commit
+from small_kafka_share import (ACCEPT, COORDINATOR_NOT_AVAILABLE, DESCRIBE_SHARE_OFFSETS, EARLIEST, INVALID_REQUEST,
+                               NOT_LEADER, REJECT, RELEASE, RENEW, SHARE_ACKNOWLEDGE, SHARE_DESCRIBE, SHARE_FETCH,
+                               UNKNOWN_MEMBER_ID, Job, Worker, acknowledgements, configure, error_in, group_configs,
+                               jobs_in, reset)
+
+SHARE_LEVEL = 9
+# An election that no test has asked for would void the workers' locks.
+STEADY = ["--quiet", "--heartbeat", "1000"]
+UNFINISHED = {b"running": 1, b"released": 2}
+
+
+class BusyQueueTest(QueueTest):
+    def create_busy_queue(self) -> Worker:
+        """Returns a worker that has accepted one job, and holds the UNFINISHED ones."""
+        worker = self.create_queue()
+        self.produce(b"running", b"accepted", b"released")
+        _, accepted, released = worker.take(3)
+        self.assertEqual([0, 0], [worker.acknowledge([accepted]), worker.acknowledge([released], RELEASE)])
+        self.assertEqual({b"released": 2}, attempts_of(worker.take(1)))
+        return worker
+
+    def take_unfinished(self, worker: Worker) -> list[Job]:
+        self.assertEqual(UNFINISHED, attempts_of(jobs := worker.take(2)))
+        self.assert_gets_nothing(worker)
+        return jobs
+
+
+class QueueFailover(BusyQueueTest):
+    def setUp(self) -> None:
+        super().setUp()
+        self.cluster.flags = STEADY
+        self.cluster.start(3)
+        self.leader = self.cluster.wait_until_whole(3)
+        self.followers = [node for node in self.cluster.nodes if node is not self.leader]
+        self.member = self.create_busy_queue()
+        self.member.begin_to_fetch(max_wait_ms=FOR_EVER_MS)
+
+    def check_that_the_worker_goes_on(self) -> None:
+        """Its wait ends, it keeps its epoch, and its interrupted attempts do not count (QU4, QU6)."""
+        with contextlib.suppress(ConnectionError):
+            self.assertEqual(([], NOT_LEADER), (jobs_in(self.member.receive()), error_in(self.member.last)))
+        epoch = self.member.generation
+        self.assertEqual((0, epoch), (self.member.heartbeat(names=None), self.member.generation))
+        self.take_unfinished(self.member)
+        self.member.begin_to_fetch(max_wait_ms=FOR_EVER_MS)
+
+    def test_a_handover_and_a_kill_cost_no_attempt_and_nobody_rejoins(self) -> None:
+        for node in (self.followers[0], self.leader):
+            self.move_leader(node)
+            self.check_that_the_worker_goes_on()
+        self.leader.kill()
+        self.check_that_the_worker_goes_on()
+        for node in self.followers:
+            [group] = self.connect(node).ask(SHARE_DESCRIBE, 1, groups=[self.name])["groups"]
+            self.assertEqual([self.member.name["member"]], [member["member"] for member in group["members"]])
+
+    @thorough("a leader takes seconds to give up its majority")
+    def test_a_node_that_closes_its_connections_costs_no_attempt(self) -> None:
+        for node in self.followers:
+            node.signal(signal.SIGSTOP)
+        until(lambda: self.member.kafka.receive_frame() is None, "the node without a majority closes the connection")
+        for node in self.followers:
+            node.signal(signal.SIGCONT)
+        leader = self.cluster.wait_until_whole(3)
+        self.check_that_the_worker_goes_on()
+        leader.stop()
+        self.check_that_the_worker_goes_on()
+
+
+class QueueOnBadLinks(QueueTest):
+    def setUp(self) -> None:
+        if reason := network.why_not():
+            self.skipTest(reason)
+        self.cluster = network.NetworkCluster(programs(), STEADY)
+        self.addCleanup(self.cluster.close)
+        self.cluster.start(3)
+        self.leader = self.cluster.wait_until_whole(3)
+
+    def test_a_leader_that_is_cut_off_delivers_renews_and_confirms_nothing(self) -> None:
+        fetching, renewing, accepting = workers = self.create_queue(), self.worker().join(), self.worker().join()
+        self.produce(b"renewed", b"accepted", b"waiting")
+        renewed, accepted = renewing.take(1), accepting.take(1)
+        others = [node for node in self.cluster.nodes if node is not self.leader]
+        self.cluster.network.cut(self.leader.host, self.cluster.hosts(others))
+        fetching.begin_to_fetch(max_wait_ms=FOR_EVER_MS)
+        renewing.send(SHARE_ACKNOWLEDGE, topics=acknowledgements(renewed, RENEW), renews=True)
+        accepting.send(SHARE_ACKNOWLEDGE, topics=acknowledgements(accepted))
+        for worker in workers:
+            # A node without a majority closes its connections, so the response may be missing.
+            with contextlib.suppress(ConnectionError):
+                self.assertEqual(NOT_LEADER, error_in(worker.receive()))
+                self.assertFalse(part_in(worker.last).get("acquired"))
+
+        until(lambda: self.cluster.wait_for_leader(others) is not self.leader, "another member leads")
+        successor = self.worker(self.cluster.wait_for_leader(others)).join()
+        self.assertEqual({b"renewed": 1, b"accepted": 1, b"waiting": 1}, attempts_of(jobs := successor.take(3)))
+        self.assertEqual(0, successor.acknowledge(jobs))
+        self.cluster.network.heal()
+        self.cluster.wait_until_whole(3)
+        self.move_leader(self.leader)
+        self.wait_for_start(3, fetching)
+
+    @thorough("producers fill a slow link for 15 s")
+    def test_a_dead_letter_waits_in_the_append_queue_and_acknowledgements_do_not(self) -> None:
+        worker = self.create_queue()
+        self.enable_dead_letters()
+        # A small letter would bypass the queue.
+        self.produce(b"x" * 100_000, b"good")
+        bad, good = worker.take(2)
+        self.leader.host.limit_uplink(20)
+        flood = [self.connect(self.leader) for _ in range(80)]
+        for producer in flood:
+            producer.send(PRODUCE, 9, topics=one_part(f"{self.name}.dead", records=batch([bytes(250_000)])))
+        flood[0].receive()
+        self.assertEqual([0, 0], [worker.acknowledge([bad], REJECT), worker.acknowledge([good])])
+        self.assertEqual(0, self.described("start"))
+        self.wait_for_start(2, worker)
+        lines = self.request("GET", f"topics/{self.name}.dead/messages?value_bytes=1")
+        [letter] = [line for line in lines if line.get("headers")]
+        self.assertGreater(letter["offset"], len(flood) // 2)
+
+
+class QueueRestored(BusyQueueTest, BackupTest):
+    def check_after_the_gap(self, worker: Worker) -> None:
+        worker.disconnect()
+        self.assertEqual(UNKNOWN_MEMBER_ID, worker.heartbeat())
+        after_gap = self.produce(b"new")
+        self.assertGreater(after_gap, 1_000_000)
+        self.assertEqual(3, self.described("lag"))
+        jobs = self.take_unfinished(worker.join())
+        across = [{"id": jobs[0].topic_id, "parts": [{"ranges": [{"last": after_gap, "types": [ACCEPT]}]}]}]
+        self.assertEqual(INVALID_REQUEST, worker.acknowledge([], topics=across))
+        self.assertEqual(0, worker.acknowledge(jobs))
+        self.assertEqual({b"new": 1}, attempts_of(worker.take(1)))
+        self.wait_for_start(after_gap, worker)
+        self.assertEqual(0, worker.acknowledge([], topics=across))
+        self.assertEqual((after_gap + 1, 0), (self.described("start"), self.described("lag")))
+
+    def test_a_restore_repeats_later_accepts_and_crosses_a_huge_gap(self) -> None:
+        node = self.cluster.add_node()
+        worker = self.create_busy_queue()
+        self.back_up()
+        # A node that stops closes its connections, which must not cost an attempt either.
+        node.stop()
+        node.start()
+        self.assertEqual(0, worker.acknowledge(self.take_unfinished(worker)))
+        self.produce(b"undone")
+        node.kill()
+        node.id = None
+        self.restore("--skip-offsets", "clock")
+        self.check_after_the_gap(worker)
+
+    def test_a_forced_recovery_keeps_the_window(self) -> None:
+        self.cluster.flags = STEADY
+        leader, survivor = self.cluster.start(2)
+        worker = self.create_busy_queue()
+        cluster_id = leader.status()["cluster"]
+        leader.kill()
+        survivor.kill()
+        self.ctl("recover", "--data-dir", survivor.data, "--accept-loss", "--confirm", cluster_id[:8])
+        survivor.start()
+        self.check_after_the_gap(worker)
+
+    def test_a_group_without_a_backlog_goes_on_after_the_gap(self) -> None:
+        node = self.cluster.add_node()
+        worker = self.create_queue()
+        self.produce(b"accepted")
+        self.assertEqual(0, worker.acknowledge(worker.take(1)))
+        self.back_up()
+        node.kill()
+        node.id = None
+        self.restore()
+        self.assertEqual(0, self.described("lag"))
+        self.assertEqual(["share"], [group["type"] for group in self.ask(LIST_GROUPS, 5)["groups"]])
+        self.produce(b"new")
+        self.assertEqual({b"new": 1}, attempts_of(worker.take(1)))
+
+
+class QueueWithoutSpace(QueueTest):
+    def start_on_small_disk(self) -> None:
+        if os.geteuid() != 0:
+            self.skipTest("only root can mount a small file system")
+        self.node = self.cluster.new_node()
+        self.disk = SmallDisk(self.node.data, SMALL)
+        self.addCleanup(self.disk.close)
+        self.node.start("--quiet", "--makeMasterOnError", "--clusterip", self.node.address, "--join-timeout", "0.1")
+        until(lambda: self.cluster.is_voter(self.node), "the node leads")
+
+    def fill_disk(self) -> None:
+        self.disk.fill()
+        for size in (1_000_000, 30_000, 1):
+            body = packets.pack([bytes(size)])
+            until(lambda body=body: self.node.ask({"type": "append", "count": 1}, body).get("code") == "disk-full",
+                  "the node refuses messages")
+
+    def test_acknowledgements_go_on_and_dead_letters_wait(self) -> None:
+        self.start_on_small_disk()
+        worker = self.create_queue()
+        self.enable_dead_letters()
+        self.produce(b"accepted", b"rejected", b"released")
+        self.fill_disk()
+        for kind in (ACCEPT, REJECT, RELEASE):
+            self.assertEqual(0, worker.acknowledge(worker.take(1), kind))
+        self.node.kill()
+        self.node.start()
+        worker = self.worker().join()
+        self.assertEqual({b"released": 2}, attempts_of(jobs := worker.take(1)))
+        self.assertEqual(0, worker.acknowledge(jobs))
+        self.assert_gets_nothing(worker)
+        self.assertEqual((1, []), (self.described("start"), self.dead_letters()))
+        self.disk.free()
+        self.wait_for_start(3, worker)
+        self.assertEqual(["rejected"], self.dead_letters())
+
+    def take_two_of_three(self) -> tuple[Worker, Job]:
+        """Returns the second job. Its acknowledgement enlarges the stored window, since the first is unfinished."""
+        worker = self.create_queue()
+        self.produce(b"running", b"accepted", b"waiting")
+        return worker, worker.take(2)[1]
+
+    def check_that_deliveries_stop(self, worker: Worker, job: Job) -> None:
+        self.assertEqual(STORAGE_ERROR, worker.acknowledge([job]))
+        for _ in range(3):
+            self.assertEqual([], worker.fetch(max_wait_ms=500))
+            self.assertIn(error_in(worker.last), (0, STORAGE_ERROR))
+        self.assertEqual(3, self.described("lag"))
+
+    def check_that_the_write_is_retried(self, worker: Worker) -> None:
+        self.assertEqual({b"waiting": 1}, attempts_of(worker.take(1)))
+        self.assertEqual(2, self.described("lag"))
+
+    @thorough("it uses up the reserve of the disk")
+    def test_an_exhausted_reserve_stops_deliveries_until_the_write_succeeds(self) -> None:
+        self.start_on_small_disk()
+        worker, job = self.take_two_of_three()
+        self.fill_disk()
+        for size in (100_000, 3_000, 1):
+            with self.assertRaisesRegex(AssertionError, "disk"):
+                for number in range(200):
+                    call(self.node, "PUT", "kv/a", str(number).ljust(size))
+        self.check_that_deliveries_stop(worker, job)
+        self.disk.free()
+        self.check_that_the_write_is_retried(worker)
+
+    @thorough("it commits 64 MiB of metadata")
+    def test_a_full_table_of_groups_stops_deliveries_until_the_write_succeeds(self) -> None:
+        self.cluster.add_node("--rebalance-delay", "0")
+        self.create_topic("wide", 256)
+        worker, job = self.take_two_of_three()
+        kafka = self.connect()
+        # Groups with members are never evicted.
+        *members, last = (Member(kafka, f"filler-{number}", ["wide"]).join_alone() for number in range(65))
+        for member, first in itertools.product(members, range(0, 256, 64)):
+            parts = [{"index": index, "text": "x" * 4096} for index in range(first, first + 64)]
+            codes = codes_in(kafka.ask(OFFSET_COMMIT, 8, topics=[{"name": "wide", "parts": parts}], **member.name))
+            self.assertEqual(0, worker.heartbeat())
+        self.assertNotIn(0, codes)
+        partitions = iter(range(256))
+        for size in (4096, 256, 16, 1):
+            self.assertTrue(any(commit(kafka, log="wide", offset=0, part=index, text="x" * size, **last.name)
+                                for index in partitions), "the table is full")
+        self.check_that_deliveries_stop(worker, job)
+        self.assertEqual(0, commit(kafka, log="wide", offset=0, **members[0].name))
+        self.check_that_the_write_is_retried(worker)
+
+
+class LevelTest(QueueTest):
+    def level(self) -> int:
+        status = self.cluster.ctl("status", at=self.cluster.wait_until_serving()).stdout.decode()
+        return int(re.findall(r"; level (\d+)", status)[0])
+
+
+class QueueLevel(LevelTest):
+    def test_only_the_use_of_a_share_group_raises_it(self) -> None:
+        self.cluster.add_node("--rebalance-delay", "0")
+        self.create_topic(self.name)
+        self.produce(b"job")
+        kafka = self.connect()
+        member = Member(kafka, "billing", [self.name]).join_alone()
+        self.assertEqual(0, commit(kafka, log=self.name, offset=1, **member.name))
+        # A console makes these calls just to look.
+        kafka.ask(LIST_GROUPS, 5, types=["share"])
+        for group in ("billing", "missing"):
+            kafka.ask(SHARE_DESCRIBE, 1, groups=[group])
+            kafka.ask(DESCRIBE_SHARE_OFFSETS, 1, groups=[{"group": group}])
+            group_configs(kafka, group)
+        self.assertLess(self.level(), SHARE_LEVEL)
+        self.worker().join()
+        self.assertEqual(SHARE_LEVEL, self.level())
+
+
+@with_older_release
+class QueueUpgrade(LevelTest):
+    def has_coordinator(self) -> bool:
+        return not self.ask(FIND_COORDINATOR, 3, key=self.name)["error"]
+
+    def test_workers_and_configs_wait_for_the_last_older_member(self) -> None:
+        self.cluster.flags = STEADY
+        new, self.cluster.programs = self.cluster.programs, OLD_PROGRAMS
+        older = self.cluster.add_node()
+        has_topics = curl(older, "/v1/logs").status == 200
+        has_share_groups = has_topics and any(known["key"] == SHARE_FETCH.key
+                                              for known in self.ask(API_VERSIONS, 0)["calls"])
+        self.cluster.programs = new
+        _, leader, follower = self.cluster.start(2)
+        self.cluster.wait_until_whole(3)
+        self.move_leader(leader)
+        worker = self.worker()
+        # Beside a member of the first releases, no group has a coordinator.
+        until(lambda: self.has_coordinator() or not has_topics, "the group has a coordinator")
+        if has_topics and not has_share_groups:
+            began = time.monotonic()
+            self.assertEqual(COORDINATOR_NOT_AVAILABLE, worker.heartbeat())
+            self.assertGreater(time.monotonic() - began, 0.5, "the heartbeat is held, so that clients do not spin")
+            for node in (leader, follower):
+                self.assertEqual(POLICY, configure(self.connect(node), self.name, EARLIEST))
+            self.assertNotEqual(0, reset(self.connect(), self.name, "messages", 0))
+            self.assertLess(self.level(), SHARE_LEVEL)
+        offset = self.append(leader, "the older member still follows")
+        until(lambda: older.status()["next_offset"] > offset, "the older member has the message")
+        older.stop()
+        older.start()
+        self.cluster.wait_until_whole(3)
+        until(lambda: self.has_coordinator() and worker.heartbeat() == 0, "the worker joins")
+        self.configure(LONG_LOCKS)
+        self.create_topic(self.name)
+        self.produce(b"job")
+        self.assertEqual([b"job"], values_of(jobs := worker.join().take(1)))
+        self.assertEqual(0, worker.acknowledge(jobs))
