@@ -29,7 +29,7 @@ JAVA = ["java", "-Xmx384m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC",
         "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn"]
 QUICK = ("log.cleaner.dedupe.buffer.size=2097152", "group.initial.rebalance.delay.ms=0",
          "offsets.topic.num.partitions=1", "transaction.state.log.num.partitions=1",
-         "share.coordinator.state.topic.num.partitions=1")
+         "share.coordinator.state.topic.num.partitions=1", "group.share.min.record.lock.duration.ms=1000")
 
 
 def class_path(artifacts: Sequence[str] = BROKER) -> str:

@@ -10,6 +10,7 @@ import calm_admin_cases  # noqa: F401
 import calm_group_cases  # noqa: F401
 import calm_log_cases  # noqa: F401
 import calm_login_cases  # noqa: F401
+import calm_share_cases  # noqa: F401
 import calm_transaction_cases  # noqa: F401
 from calm_cases import CASES, SCALE, Case
 from case import FOLDER, ClusterTest

@@ -183,6 +183,8 @@ class Probe:
         if name in ("member", "leader") and isinstance(value, str) and len(value) > 20:
             self.members += [value] * (value not in self.members)
             return f"member{self.members.index(value) + 1}"
+        if name == "id" and value == bytes(16):
+            return "zero"
         if name == "aborted" and value is None:
             return {}
         if name == "records":

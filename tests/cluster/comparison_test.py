@@ -1,17 +1,19 @@
 """Bellwether beside Apache Kafka 4, and with Kafka's own client."""
 import fnmatch
+import json
 import os
 import pathlib
 import re
 import unittest
-from collections.abc import Sequence
-from typing import NamedTuple
+from collections.abc import Collection, Sequence
+from typing import Any, NamedTuple
 from unittest import mock
 
 import apache_kafka
 from case import ClusterTest, with_apache_kafka
 from comparison_cases import CASES
 from comparison_probe import Probe, differences
+from comparison_share_cases import SHARE_CASES
 from harness.waiting import until
 from kafka_programs import Program, make_log
 from small_kafka import Connection
@@ -19,6 +21,7 @@ from small_kafka_groups import FIND_COORDINATOR, OFFSET_FETCH, places
 
 TESTS = pathlib.Path(__file__).resolve().parents[1]
 PAGE = TESTS.parent / "docs/internals/kafka-comparison.md"
+RECORDED = TESTS / "cluster/comparison_share_results.json"
 
 
 class Difference(NamedTuple):
@@ -42,6 +45,10 @@ def listed_differences() -> list[Difference]:
     return listed
 
 
+def listed_for(cases: Collection[str]) -> list[Difference]:
+    return [entry for entry in listed_differences() if fnmatch.filter(cases, entry.case)]
+
+
 def disagreements(listed: Sequence[Difference], found: Sequence[Difference]) -> list[str]:
     return [f"not listed: {one}" for one in found if not any(entry.covers(one) for entry in listed)] + [
         f"listed, but not found: {entry}" for entry in listed if not any(map(entry.covers, found))]
@@ -60,7 +67,7 @@ class ListOfDifferences(unittest.TestCase):
     def test_each_row_names_a_case(self) -> None:
         listed = listed_differences()
         self.assertGreater(len(listed), 20)
-        self.assertEqual([], [entry.case for entry in listed if not fnmatch.filter(CASES, entry.case)])
+        self.assertEqual([], [entry.case for entry in listed if not fnmatch.filter(CASES | SHARE_CASES, entry.case)])
 
     def test_a_difference_has_to_be_both_listed_and_found(self) -> None:
         listed = [Difference("Fetch: v*", "error", "3", "0")]
@@ -83,9 +90,40 @@ class BesideApacheKafka(ClusterTest):
             with self.subTest(name):
                 results = [Probe(port, f"case{number}-").run(case) for port in ports]
                 found += [Difference(name, *one) for one in differences(*results)]
-        wrong = disagreements(listed_differences(), found)
+        wrong = disagreements(listed_for(CASES), found)
         self.assertFalse(bool(wrong), "\n".join([f"{PAGE.name} is not true:", *wrong]))
         print(f"{len(CASES)} cases, of which {len({one.case for one in found})} differ as listed")
+
+
+class ShareGroupsBesideKafka(ClusterTest):
+    """Kafka's results are recorded, so that the comparison needs no Java. BELLWETHER_RECORD=1 records them again."""
+
+    def results_at(self, port: int) -> dict[str, Any]:
+        wait_for_coordinator(port)
+        results = {}
+        for number, (name, case) in enumerate(SHARE_CASES.items()):
+            with self.subTest(name):
+                results[name] = Probe(port, f"case{number}-").run(case)
+        return results
+
+    def assert_differences(self, listed: Sequence[Difference], results: dict[str, Any]) -> None:
+        recorded = json.loads(RECORDED.read_text())
+        self.assertCountEqual(SHARE_CASES, recorded)
+        found = [Difference(name, *one) for name in results for one in differences(recorded[name], results[name])]
+        wrong = disagreements(listed, found)
+        self.assertFalse(bool(wrong), "\n".join(["", *wrong]))
+
+    def test_the_responses_differ_from_the_recorded_ones_exactly_as_the_manual_says(self) -> None:
+        self.cluster.flags += ["--rebalance-delay", "0"]
+        self.assert_differences(listed_for(SHARE_CASES), self.results_at(self.cluster.add_node().port))
+
+    @with_apache_kafka
+    def test_kafka_responds_as_recorded(self) -> None:
+        results = self.results_at(self.enterContext(apache_kafka.broker()))
+        if os.environ.get("BELLWETHER_RECORD"):
+            lines = [f"{json.dumps(name)}: {json.dumps(result, sort_keys=True)}" for name, result in results.items()]
+            RECORDED.write_text("{\n" + ",\n".join(lines) + "\n}\n")
+        self.assert_differences([], results)
 
 
 @with_apache_kafka

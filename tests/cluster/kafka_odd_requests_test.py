@@ -8,12 +8,13 @@ from typing import Any
 import small_kafka
 import small_kafka_admin
 import small_kafka_groups
+import small_kafka_share
 import small_kafka_transactions
 from case import ClusterTest
 from small_kafka import API_VERSIONS, Call, Connection, Field, batch, described
 
-CALLS = {call.key: call for module in (small_kafka, small_kafka_admin, small_kafka_groups, small_kafka_transactions)
-         for call in vars(module).values() if isinstance(call, Call)}
+MODULES = (small_kafka, small_kafka_admin, small_kafka_groups, small_kafka_share, small_kafka_transactions)
+CALLS = {call.key: call for module in MODULES for call in vars(module).values() if isinstance(call, Call)}
 REQUESTS_OF_A_VERSION = int(os.environ.get("BELLWETHER_ODD_REQUESTS", "10"))
 TEXTS = ["messages", "a", "a", "a", "b", "b", "", ".", "\0\n", "x" * 249, "x" * 2_000, None, "retention.ms", "-1", "1",
          str(2**63 - 1), "consumer"]

@@ -4,6 +4,7 @@ from typing import Any, NamedTuple
 import small_kafka as log
 import small_kafka_admin as admin
 import small_kafka_groups as groups
+import small_kafka_share as share
 import small_kafka_transactions as transactions
 from rights_cases import MAKE_LOG, SET_READER, Cases, Http, unique
 
@@ -34,12 +35,59 @@ def of_part(name: str = "app-log", /, **fields: Any) -> log.Fields:
 
 
 class KafkaCases:
-    def __init__(self, cases: Cases) -> None:
-        self.call = cases.call
+    def __init__(self, cases: Cases, kafka: log.Connection) -> None:
+        """`kafka` has all permissions."""
+        self.call, self.kafka = cases.call, kafka
         self.call(Http("PUT", "/v1/logs/app-repartition"))
+
+    def share_case(self, name: str) -> Kafka:
+        self.call(SET_READER)
+        group = {"group": "app-queue"}
+        member = {**group, "member": f"worker-{next(unique)}"}
+        assert share.reset(self.kafka, "app-queue", "app-log", 0) in (0, share.NOT_COORDINATOR)
+        [topic] = self.kafka.ask(log.METADATA, 12, topics=[{"name": "app-log"}])["topics"]
+
+        def partition(**fields: Any) -> log.Fields:
+            return {**member, "topics": [{"id": topic["id"], "parts": [fields]}]}
+        if name == "ShareAcknowledge":
+            self.kafka.ask(share.SHARE_FETCH, 2, **partition(), max_records=0)
+        return {
+            "ShareGroupHeartbeat": Kafka(share.SHARE_HEARTBEAT, 1, {**member, "generation": 1, "names": ["app-log"]},
+                                         UNKNOWN_MEMBER),
+            # Followers serve this call, but cannot create a share group for it.
+            "ShareGroupDescribe": Kafka(share.SHARE_DESCRIBE, 1, {"groups": ["app-reader"]}, GROUP_NOT_FOUND),
+            "ShareFetch": Kafka(share.SHARE_FETCH, 2, partition()),
+            "ShareAcknowledge": Kafka(share.SHARE_ACKNOWLEDGE, 2,
+                                      {**partition(ranges=[{"types": [share.ACCEPT]}]), "session_epoch": 1},
+                                      share.INVALID_RECORD_STATE),
+            "DescribeShareGroupOffsets": Kafka(share.DESCRIBE_SHARE_OFFSETS, 1, {"groups": [group]}),
+            "AlterShareGroupOffsets": Kafka(share.ALTER_SHARE_OFFSETS, 0, group | of_part()),
+            "DeleteShareGroupOffsets": Kafka(share.DELETE_SHARE_OFFSETS, 0, {**group, "topics": [{"name": "app-log"}]}),
+        }[name]
+
+    def group_config_case(self, name: str) -> Kafka:
+        self.call(SET_READER)
+        group = {"type": share.GROUP, "name": "app-reader"}
+
+        def change(call: log.Call, config: str, value: str) -> Kafka:
+            resource = {**group, "settings": [{"name": config, "value": value}]}
+            return Kafka(call, 1, {"resources": [resource], "validate": True})
+        return {
+            "DescribeConfigs of a group": Kafka(admin.DESCRIBE_CONFIGS, 4, {"resources": [group]}),
+            "AlterConfigs of a group": change(admin.ALTER_CONFIGS, "share.delivery.count.limit", "3"),
+            "IncrementalAlterConfigs of a group":
+                change(admin.INCREMENTAL_ALTER_CONFIGS, "share.delivery.count.limit", "3"),
+            "AlterConfigs of a group's dead letters": change(admin.ALTER_CONFIGS, share.DEAD_LETTERS, "app-dead"),
+            "IncrementalAlterConfigs of a group's dead letters":
+                change(admin.INCREMENTAL_ALTER_CONFIGS, share.DEAD_LETTERS, "app-dead"),
+        }[name]
 
     def case(self, name: str) -> Kafka:
         """Returns the request for one try, and makes what that may have used up."""
+        if "Share" in name:
+            return self.share_case(name)
+        if "of a group" in name:
+            return self.group_config_case(name)
         brief, new = "app-brief", f"app-{next(unique)}"
         group = {"group": "app-reader"}
         member = {**group, "member": "nobody"}
@@ -98,6 +146,7 @@ class KafkaCases:
                                                  {"resources": [{"type": admin.BROKER, "name": "1"}]}),
             "AlterConfigs": Kafka(admin.ALTER_CONFIGS, 2, {"resources": [{"name": "app-log"}]}),
             "IncrementalAlterConfigs": Kafka(admin.INCREMENTAL_ALTER_CONFIGS, 1, {"resources": [{"name": "app-log"}]}),
+            "ListConfigResources": Kafka(admin.LIST_CONFIG_RESOURCES, 1),
             "DescribeAcls": Kafka(admin.DESCRIBE_ACLS, 3, error=SECURITY_DISABLED),
             "DescribeCluster": Kafka(admin.DESCRIBE_CLUSTER, 0),
             "DescribeLogDirs": Kafka(admin.DESCRIBE_LOG_DIRS, 4),
@@ -107,5 +156,6 @@ class KafkaCases:
         """Returns the requests whose answers have names of logs or readers that the request does not have."""
         return {**{name: self.case(name) for name in ("Metadata", "DescribeLogDirs", "ListGroups", "ListTransactions")},
                 "DescribeTransactions": Kafka(transactions.DESCRIBE_TRANSACTIONS, 0, {"ids": ["app-open"]}),
+                "ListConfigResources": Kafka(admin.LIST_CONFIG_RESOURCES, 1),
                 "OffsetFetch": Kafka(groups.OFFSET_FETCH, 7, {"group": reader}),
                 "DescribeConfigs": Kafka(admin.DESCRIBE_CONFIGS, 4, {"resources": [{"name": misspelt}]})}

@@ -13,6 +13,7 @@ from typing import Any
 from unittest import mock
 
 import small_grpc
+import small_kafka_share as share
 from case import ClusterTest
 from closed import Access
 from full_store import steps_in
@@ -20,16 +21,17 @@ from harness import packets
 from harness.cluster import Node
 from harness.waiting import until
 from rights_cases import PUT, Cases, Etcd, Http, as_json, as_protobuf
-from rights_kafka_cases import KafkaCases, errors_in
+from rights_kafka_cases import REFUSALS, KafkaCases, errors_in
 from small_kafka import Connection
-from small_kafka_admin import log_in, logged_in
+from small_kafka_admin import ALTER_CONFIGS, log_in, logged_in
 from small_kafka_groups import FIND_COORDINATOR, places
 from small_kafka_transactions import Transactor
 
 TABLE = pathlib.Path(__file__).resolve().parents[2] / "docs" / "permissions.md"
 # The node counts its time under these names, too, and nobody can ask for them.
 NO_CALLS = {"other", "start", "packets", "HTTP", "TLS handshake", "closed connection", "commands", "disk", "checkpoint",
-            "checks", "watches", "freeing", "Kafka", "Kafka/groups", "cleaner", "compaction", "login"}
+            "checks", "watches", "freeing", "Kafka", "Kafka/groups", "cleaner", "compaction", "login",
+            "Kafka/dead letters"}
 # DNS has no tokens. DnsSettings tests whom a node answers.
 NO_CALLS.add("DNS")
 
@@ -37,7 +39,8 @@ NOT_LEADER, NOT_COORDINATOR = 6, 16
 # Only the coordinator checks the topics of these calls. A follower refers every token that may read some topic to it.
 AT_COORDINATOR = {f"`Kafka/{name}`" for name in (
     "OffsetCommit", "OffsetDelete", "JoinGroup", "LeaveGroup", "ConsumerGroupHeartbeat", "ConsumerGroupDescribe",
-    "DescribeGroups", "DeleteGroups")}
+    "DescribeGroups", "DeleteGroups", "ShareGroupHeartbeat", "ShareFetch", "ShareAcknowledge",
+    "DescribeShareGroupOffsets", "AlterShareGroupOffsets", "DeleteShareGroupOffsets")}
 
 STRANGER = "no token"
 # The rights of each token that is tried, and the words of the table for which it is enough.
@@ -51,10 +54,11 @@ TOKENS: dict[str, set[str]] = {
     "get=app/": GET_KEY, "put=app/": PUT_KEY, "get": GET_KEY | {"get"}, "put": PUT_KEY | {"get"},
     "append get=app/": GET_KEY | APPEND,
     "append get=other/": APPEND | {"get=ANY"}, "put=apq": {"get=ANY", "put=ANY"},
-    "read": READ, "read=app": {"read=TOPIC", "read=ANY"},
+    "read": READ | {"read"}, "read=app": {"read=TOPIC", "read=ANY"},
     "append": APPEND, "append=app": {"append=TOPIC", "append=ANY"},
     "read=mess append=messages": (READ | APPEND) - {"read=TOPIC", "append=TOPIC"},
-    "all": PUT_KEY | READ | APPEND | MANAGE | {"get", *PLAIN},
+    "read append=app": READ | {"read", "append=TOPIC", "append=ANY"},
+    "all": PUT_KEY | READ | APPEND | MANAGE | {"get", "read", *PLAIN},
 }
 
 
@@ -93,9 +97,12 @@ class PermissionTable(ClusterTest):
         self.connection = http.client.HTTPSConnection(self.node.address, timeout=60, context=self.tls)
         self.addCleanup(self.connection.close)
 
+    def kafka_with(self, token: str) -> Connection:
+        return self.enterContext(logged_in(self.node.port, self.tls, token))
+
     def prepare_cases(self) -> None:
         self.cases = Cases(self.call, self.tokens[""], self.node.status()["cluster"])
-        self.kafka_cases = KafkaCases(self.cases)
+        self.kafka_cases = KafkaCases(self.cases, self.kafka_with(self.tokens["all"]))
         self.kafka: dict[str, Connection] = {}
 
     def send(self, request: Http, token: str,
@@ -179,7 +186,7 @@ class PermissionTable(ClusterTest):
             with Connection(self.node.port, tls=self.tls) as stranger:
                 return "error" in log_in(stranger, token)
         if token and token not in self.kafka:
-            self.kafka[token] = self.enterContext(logged_in(self.node.port, self.tls, token))
+            self.kafka[token] = self.kafka_with(token)
         case = self.kafka_cases.case(name.removeprefix("Kafka/"))
         connection = self.kafka.get(token) or self.enterContext(Connection(self.node.port, tls=self.tls))
         try:
@@ -271,6 +278,8 @@ class Rights(PermissionTable):
         self.call(Http("PUT", "/v1/readers/payroll-job/payroll", {"next": 1}))
         self.call(Http("PUT", "/v1/readers/both/payroll", {"next": 1}))
         self.call(Http("PUT", "/v1/readers/both/app-log", {"next": 0}))
+        self.assertEqual(0, share.configure(self.kafka_cases.kafka, "payroll-job", share.EARLIEST))
+        self.assertEqual(0, share.reset(self.kafka_cases.kafka, "payroll-queue", "payroll", 0))
         self.open_transaction("payroll-open", "app-log")
         self.open_transaction("app-open", "payroll")
         # This token may use the misspelt name, and not the log that would be suggested for it.
@@ -306,6 +315,42 @@ class Rights(PermissionTable):
             own.name, own.sequences = {**other.name, "transaction": transactional_id}, other.sequences
             self.assertEqual(codes, [own.produce("app-log", [b"a"]), own.stage("g", "app-log", 2), own.end(False)])
         self.assertEqual(0, other.end(True))
+
+    def test_keep_a_token_out_of_other_queues(self) -> None:
+        self.call(Http("POST", "/v1/logs/payroll/messages", "hello"))
+        owner, other = (share.Worker(partial(self.kafka_with, self.tokens[rights]), "jobs", ["payroll"], "same-id")
+                        for rights in ("all", "read=app"))
+        self.assertIn(other.heartbeat(), REFUSALS)
+        self.assertIn(share.reset(other.kafka, "jobs", "payroll", 0), REFUSALS)
+        terms = {**share.EARLIEST, "share.record.lock.duration.ms": 3_600_000}
+        self.assertEqual(0, share.configure(owner.kafka, "jobs", terms))
+        jobs = owner.join().take(1)
+        self.call(Http("POST", "/v1/logs/payroll/messages", "waiting"))
+        # The session has the topic, although this request does not name it.
+        self.assertEqual([], other.fetch(session_epoch=owner.session_epoch))
+        self.assertIn(share.error_in(other.last), REFUSALS)
+        owner.fetch(0, session_epoch=0)
+        self.assertIn(other.acknowledge(jobs, session_epoch=owner.session_epoch), REFUSALS)
+        self.assertIn(other.leave(), REFUSALS)
+        self.assertTrue(REFUSALS & errors_in(other.kafka.ask(share.SHARE_DESCRIBE, 1, groups=["jobs"])))
+        self.assertIn(share.configure(other.kafka, "jobs", {"share.delivery.count.limit": 2}), REFUSALS)
+        owner.fetch(0, session_epoch=0)
+        self.assertEqual(0, owner.acknowledge(jobs, share.RELEASE))
+        self.assertEqual([(0, 2), (1, 1)], sorted((job.offset, job.attempt) for job in owner.take(2)))
+
+    def test_let_no_token_copy_records_by_dead_letters(self) -> None:
+        wide = self.kafka_with(self.tokens["read append=app"])
+        narrow = self.kafka_with(self.access.token("app", "read=app", "append=app"))
+        self.assertIn(share.configure(wide, "jobs", {share.DEAD_LETTERS: "payroll"}), REFUSALS)
+        self.assertEqual(0, share.configure(wide, "jobs", {share.DEAD_LETTERS: "app-dead"}))
+        for name, value in ((share.DEAD_LETTERS, "app-other"), (share.DEAD_LETTERS, None), (share.COPIES, "true")):
+            self.assertIn(share.configure(narrow, "jobs", {name: value}), REFUSALS)
+        self.assertEqual(0, share.configure(narrow, "jobs", share.EARLIEST))
+        # AlterConfigs would delete the configs that it does not name.
+        self.assertTrue(REFUSALS & errors_in(
+            narrow.ask(ALTER_CONFIGS, 2, resources=[{"type": share.GROUP, "name": "jobs"}])))
+        configs = share.group_configs(wide, "jobs")
+        self.assertEqual(["app-dead", "false"], [configs[share.DEAD_LETTERS], configs[share.COPIES]])
 
     def test_are_those_of_the_table(self) -> None:
         with self.subTest("the table has every call of the node"):

@@ -37,6 +37,7 @@ ALTER_CONFIGS = Call(33, 2, "resources:[type:int8=2 name:string settings:[name:s
                      ALTERED)
 INCREMENTAL_ALTER_CONFIGS = Call(44, 1, """
     resources:[type:int8=2 name:string settings:[name:string operation:int8 value:string]] validate:bool""", ALTERED)
+LIST_CONFIG_RESOURCES = Call(74, 0, "types:[int8]@1", "throttle:int32 error:int16 resources:[name:string type:int8@1]")
 DESCRIBE_ACLS = Call(29, 2, """
     type:int8=1 name:string=null pattern:int8@1=1 principal:string=null host:string=null operation:int8=1
     permission:int8=1""", "throttle:int32 error:int16 message:string resources:[type:int8]")

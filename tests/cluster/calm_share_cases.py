@@ -1,0 +1,146 @@
+"""The calls of Kafka's share groups at their limits, for calm_test.py. Each case removes what it has made."""
+import contextlib
+from collections.abc import Iterator
+from functools import partial
+
+from calm_cases import case
+from calm_group_cases import GROUPS, MEMBERS, coordinator, delete_groups, fill_with_topics
+from full_store import FullStore
+from harness.waiting import until
+from small_kafka import PRODUCE, Connection, Fields, batch
+from small_kafka_admin import (ALTER_CONFIGS, CREATE_TOPICS, DELETE_TOPICS, DESCRIBE_CONFIGS, INCREMENTAL_ALTER_CONFIGS,
+                               LIST_CONFIG_RESOURCES)
+from small_kafka_groups import codes_in
+from small_kafka_share import (ACCEPT, ALTER_SHARE_OFFSETS, COPIES, DEAD_LETTERS, DELETE_SHARE_OFFSETS,
+                               DESCRIBE_SHARE_OFFSETS, EARLIEST, GROUP, REJECT, RELEASE, SHARE_DESCRIBE,
+                               SHARE_HEARTBEAT, Worker, configure, error_in, jobs_in, share_offsets)
+
+WINDOW = 4000
+LOCK_MS = "share.record.lock.duration.ms"
+
+
+def worker(store: FullStore, topics: list[str]) -> Worker:
+    return Worker(partial(Connection, store.leader.port), "workers", topics)
+
+
+@contextlib.contextmanager
+def queue(store: FullStore, partitions: int, configs: Fields) -> Iterator[Connection]:
+    """Creates the topics `jobs` and `failed-jobs`, and configures the group `workers`."""
+    configs = {**EARLIEST, "share.partition.max.record.locks": WINDOW, LOCK_MS: 3_600_000, **configs}
+    topics = [{"name": "jobs", "parts": partitions},
+              {"name": "failed-jobs", "settings": [{"name": "errors.deadletterqueue.group.enable", "value": "true"}]}]
+    with coordinator(store) as kafka:
+        assert [topic["error"] for topic in kafka.ask(CREATE_TOPICS, 4, topics=topics)["topics"]] == [0, 0]
+        assert configure(kafka, "workers", configs) == 0
+        yield kafka
+        delete_groups(kafka, ["workers"])
+        assert configure(kafka, "workers", dict.fromkeys(configs)) == 0
+        kafka.ask(DELETE_TOPICS, 5, names=["jobs", "failed-jobs"])
+
+
+def fill_windows(kafka: Connection, partitions: int) -> None:
+    records = batch([b"j"] * WINDOW)
+    for index in range(partitions):
+        topics = [{"name": "jobs", "parts": [{"index": index, "records": records}]}]
+        assert codes_in(kafka.ask(PRODUCE, 9, topics=topics)) == [0]
+
+
+def lock(member: Worker, count: int) -> None:
+    """Unlike Worker.take, this does not decode the records."""
+    def has_all() -> bool:
+        nonlocal count
+        member.begin_to_fetch(count)
+        count -= sum(run["last"] - run["first"] + 1
+                     for topic in member.receive()["topics"] for part in topic["parts"] for run in part["acquired"])
+        return count == 0
+    until(has_all, "the worker has locked the records")
+
+
+def lag(kafka: Connection) -> int:
+    return sum(share_offsets(kafka, "workers", "lag").values())
+
+
+@case("Kafka/ShareGroupHeartbeat", "Kafka/ShareFetch", "Kafka/DescribeShareGroupOffsets",
+      "Kafka/AlterShareGroupOffsets", "Kafka/DeleteShareGroupOffsets")
+def share_group_of_all_partitions(store: FullStore) -> None:
+    made, topics = fill_with_topics(store)
+    with coordinator(store) as kafka, worker(store, list(topics)) as member:
+        member.join().fetch()
+        assert error_in(member.last) == 0
+        member.fetch(topics=[])
+        kafka.ask(SHARE_DESCRIBE, 1, groups=["workers"] * 3)
+        assert len(share_offsets(kafka, "workers")) == sum(map(len, topics.values()))
+        named = [{"name": name, "parts": 2 * parts} for name, parts in topics.items()]
+        kafka.ask(DESCRIBE_SHARE_OFFSETS, 1, groups=[{"group": "workers", "topics": named}])
+        member.close()
+        starts = [{"name": name, "parts": [{"index": index} for index in parts]} for name, parts in topics.items()]
+        assert error_in(kafka.ask(ALTER_SHARE_OFFSETS, 0, group="workers", topics=starts)) == 0
+        kafka.ask(DELETE_SHARE_OFFSETS, 0, group="workers", topics=[{"name": name} for name in topics])
+        assert share_offsets(kafka, "workers") == {}
+        delete_groups(kafka, ["workers"])
+    for path in made:
+        store.call("DELETE", path)
+
+
+@case("Kafka/ShareGroupHeartbeat", "Kafka/ShareGroupDescribe", "Kafka/ShareFetch")
+def largest_share_group(store: FullStore) -> None:
+    """All members wait for jobs, and one batch has enough for all."""
+    with queue(store, 64, {}) as kafka, contextlib.ExitStack() as stack:
+        members = [stack.enter_context(worker(store, ["jobs"])) for _ in range(MEMBERS)]
+
+        def heartbeats(generation: int) -> set[int]:
+            for member in members:
+                member.kafka.send(SHARE_HEARTBEAT, 1, **member.name, generation=generation, names=["jobs"])
+            return {member.kafka.receive()["error"] for member in members}
+        assignment = members[0].join().assignment
+        assert heartbeats(0) == {0}
+        assert len(kafka.ask(SHARE_DESCRIBE, 1, groups=["workers"])["groups"][0]["members"]) == MEMBERS
+        for member in members:
+            member.assignment = assignment
+            member.begin_to_fetch(1, max_wait_ms=30_000)
+        fill_windows(kafka, 1)
+        assert {error_in(member.receive()) for member in members} == {0}
+        assert len(jobs_in(members[-1].last)) == 1
+        heartbeats(-1)
+
+
+@case("Kafka/ShareFetch", "Kafka/ShareAcknowledge")
+def fragmented_share_windows(store: FullStore) -> None:
+    """One worker locks the million records that a group's windows may have, and accepts every second record."""
+    partitions = 250
+    with queue(store, partitions, {}) as kafka, worker(store, ["jobs"]) as member:
+        fill_windows(kafka, partitions)
+        lock(member.join(), partitions * WINDOW)
+        [topic_id] = member.assignment
+        ranges = [{"last": WINDOW - 1, "types": [RELEASE, ACCEPT] * (WINDOW // 2)}]
+        for first in range(0, partitions, 50):
+            parts = [{"index": index, "ranges": ranges} for index in range(first, first + 50)]
+            assert member.acknowledge([], topics=[{"id": topic_id, "parts": parts}]) == 0
+        assert lag(kafka) == partitions * WINDOW // 2
+        lock(member, 100_000)
+        member.close()
+
+
+@case("Kafka/ShareAcknowledge")
+def share_windows_of_dead_letters(store: FullStore) -> None:
+    """Whole windows fail at once: first by rejection, and then by the expiry of their last locks."""
+    partitions, configs = 4, {DEAD_LETTERS: "failed-jobs", COPIES: "true", "share.delivery.count.limit": 2}
+    with queue(store, partitions, configs) as kafka, worker(store, ["jobs"]) as member:
+        fill_windows(kafka, partitions)
+        assert member.acknowledge(member.join().take(partitions * WINDOW), REJECT) == 0
+        assert configure(kafka, "workers", {LOCK_MS: 1000}) == 0
+        fill_windows(kafka, partitions)
+        lock(member, 2 * partitions * WINDOW)
+        until(lambda: lag(kafka) == 0, "all dead letters are written")
+        member.close()
+
+
+@case("Kafka/IncrementalAlterConfigs", "Kafka/DescribeConfigs", "Kafka/AlterConfigs", "Kafka/ListConfigResources")
+def configs_of_many_share_groups(store: FullStore) -> None:
+    groups = [{"type": GROUP, "name": f"configured-{number}"} for number in range(GROUPS)]
+    changes = [{**group, "settings": [{"name": LOCK_MS, "value": "1000"}]} for group in groups]
+    with coordinator(store) as kafka:
+        for call, resources in ((INCREMENTAL_ALTER_CONFIGS, changes), (DESCRIBE_CONFIGS, groups),
+                                (ALTER_CONFIGS, groups)):
+            assert {resource["error"] for resource in kafka.ask(call, 1, resources=resources)["resources"]} == {0}
+            assert kafka.ask(LIST_CONFIG_RESOURCES, 1)["error"] == 0
