@@ -7,8 +7,8 @@ import sys
 
 EXAMPLES = pathlib.Path(__file__).resolve().parents[1]
 CHECKOUT = EXAMPLES.parent if (EXAMPLES.parent / "src/library").is_dir() else None
-LANGUAGES = {"orders": ["c++", "node"], "worker": ["c++", "python"], "invoices": ["python"], "job": ["c++", "go"],
-             "config": ["c++", "go"], "peers": ["c++", "python"]}
+LANGUAGES = {"orders": ["c++", "node"], "worker": ["c++", "python"], "invoices": ["python"], "emails": ["python"],
+             "job": ["c++", "go"], "config": ["c++", "go"], "peers": ["c++", "python"]}
 KAFKA_CLIENT = ("confluent_kafka", "python3-confluent-kafka")
 PYTHON_CLIENTS = {"worker": KAFKA_CLIENT, "invoices": KAFKA_CLIENT, "peers": ("consul", "python3-consul")}
 DEBIANS_GO_PACKAGES = pathlib.Path("/usr/share/gocode")
@@ -19,8 +19,8 @@ ETCD_CLIENT_PATHS = ("go.etcd.io/etcd/clientv3", "go.etcd.io/etcd/client/v3")
 class Missing(Exception):
     """Something is not installed."""
 
-    def __init__(self, what: str, packages: str) -> None:
-        super().__init__(f"{what} is missing. On Debian: apt-get install {packages}")
+    def __init__(self, what: str, packages: str, installer: str = "On Debian: apt-get") -> None:
+        super().__init__(f"{what} is missing. {installer} install {packages}")
 
 
 class BuildFailed(Exception):
@@ -77,6 +77,10 @@ def cpp_program(name: str, built: pathlib.Path | None, git: str) -> pathlib.Path
 
 def python_command(name: str) -> list[object]:
     """Debian's packages are for Debian's Python, which need not be the one that runs this script."""
+    if name == "emails":
+        if not succeeds(sys.executable, "-c", "from confluent_kafka import ShareConsumer"):
+            raise Missing("A Kafka client with share groups", "'confluent-kafka>=2.15'", "In a venv: pip")
+        return [sys.executable, EXAMPLES / name / f"{name}.py"]
     module, package = PYTHON_CLIENTS[name]
     for python in (sys.executable, "/usr/bin/python3"):
         if succeeds(python, "-c", f"import {module}"):

@@ -152,6 +152,40 @@ class Invoices(Worker):
         return "Each order has one invoice, also the order whose invoice was written twice."
 
 
+class Emails(Scene):
+    steps_are = "emails"
+
+    def begin(self) -> None:
+        configs = {"topics/emails": {}, "topics/failed-emails": {"errors.deadletterqueue.group.enable": "true"},
+                   "groups/mailers": {"share.auto.offset.reset": "earliest",
+                                      "errors.deadletterqueue.topic.name": "failed-emails",
+                                      "errors.deadletterqueue.copy.record.enable": "true"}}
+        for path, values in configs.items():
+            self.cluster.call("PUT", f"/v1/{path}", json.dumps({"configs": values}))
+        self.tell("Two workers start, and share the jobs of one partition.")
+        for name in "ab":
+            self.start(f"worker-{name}")
+        self.step(0)
+
+    def submit(self, address: str) -> None:
+        self.cluster.call("POST", "/v1/topics/emails/messages", address, {"Idempotency-Key": address})
+
+    def step(self, number: int) -> None:
+        self.submit(address := f"user-{number}@example.com")
+        until(lambda: any(address in worker.said("sent") for worker in self.programs), f"{address} has an email")
+
+    def end(self, steps: int) -> str:
+        if any(worker.has_ended() for worker in self.programs):
+            raise Failure("A worker has exited.")
+        self.tell("One job fails at every attempt, and another is invalid.")
+        failing = ["bob@down.example", "nobody"]
+        for address in failing:
+            self.submit(address)
+            until(lambda: address in self.cluster.messages("failed-emails"), f"{address} has a dead letter")
+        demand_equal("the dead letters", failing, sorted(set(self.cluster.messages("failed-emails"))))
+        return "Each email was sent, except for the two whose jobs failed and became dead letters."
+
+
 class Job(Scene):
     steps_are = "reports"
     rest_s = 0
@@ -274,5 +308,5 @@ class Peers(Scene):
         return "Each instance saw every change, and never missed a living peer or found one twice."
 
 
-SCENES: dict[str, type[Scene]] = {"orders": Orders, "worker": Worker, "invoices": Invoices, "job": Job,
-                                  "config": Config, "peers": Peers}
+SCENES: dict[str, type[Scene]] = {"orders": Orders, "worker": Worker, "invoices": Invoices, "emails": Emails,
+                                  "job": Job, "config": Config, "peers": Peers}

@@ -6,8 +6,10 @@ import subprocess
 import sys
 import tempfile
 import unittest
+from unittest import mock
 
 from case import compiles_go, programs, thorough
+from client_drivers import confluent_kafka_path
 from harness import processes
 
 EXAMPLES = pathlib.Path(__file__).resolve().parents[2] / "examples"
@@ -60,6 +62,10 @@ class Examples(ExampleTest):
     def test_invoices_in_python(self) -> None:
         self.holds("invoices", "python")
 
+    def test_emails_in_python(self) -> None:
+        with mock.patch.dict(os.environ, PYTHONPATH=str(confluent_kafka_path())):
+            self.holds("emails", "python")
+
     def test_job_in_cpp(self) -> None:
         self.holds("job", "c++")
 
@@ -81,7 +87,7 @@ class Examples(ExampleTest):
         self.holds("peers", "python")
 
 
-@thorough("twenty kills under each of eleven programs")
+@thorough("twenty kills under each of twelve programs")
 class ExamplesThroughTwentyKills(Examples):
     kills = 20
     flags = ("--wait-for-ttl",)

@@ -1,7 +1,8 @@
 """Real clients go through what a deployment does on an ordinary day, and must make progress after each step.
 
-A group of forwarders and a group of copiers (client_drivers.py) read the same orders. The clients have their default
-settings, but for those that choose a feature. All day long they log in with JWTs that expire within seconds.
+A group of forwarders and a group of copiers (client_drivers.py) read the same orders. So does a share group of
+workers, if the client has share groups. The clients have their default settings, but for those that choose a feature.
+All day long they log in with JWTs that expire within seconds.
 BELLWETHER_SEED chooses the order of the restarts. With BELLWETHER_SPREAD=always, consumers read at followers, too."""
 import collections
 import contextlib
@@ -10,7 +11,6 @@ import os
 import random
 import shutil
 import ssl
-import subprocess
 import threading
 import time
 import unittest
@@ -18,16 +18,18 @@ from collections.abc import Callable
 
 from backup_test import BackupTest
 from case import compiles_go, thorough, with_apache_kafka
-from client_drivers import member_command
+from client_drivers import member_command, skip_without_installer, worker_command
 from closed import Access
 from harness.cluster import Node
 from harness.waiting import DEADLINE_S, until
 from issuer import Issuer
 from kafka_programs import Program, make_log
+from kafka_workers_test import DEAD_LETTERS, make_queue
 from logs_restored_test import call
 from lossy_proxy import LossyProxy
 from small_kafka import FETCH, PRODUCE, Connection
 from small_kafka_groups import CONSUMER_HEARTBEAT, HEARTBEAT, OFFSET_COMMIT
+from small_kafka_share import SHARE_ACKNOWLEDGE, SHARE_FETCH, SHARE_HEARTBEAT
 from small_kafka_transactions import END_TXN, TXN_OFFSET_COMMIT, Transactor
 from token_endpoint import TokenEndpoint
 
@@ -35,7 +37,7 @@ PARTITIONS, ROUND_S = 4, 1
 SEED = int(os.environ.get("BELLWETHER_SEED", "1"))
 # A step with this deadline fails if a group has to wait until a session of 45 s expires.
 WITHIN_SESSION_S = 40
-FORWARDERS, COPIERS = "forwarders", "copiers"
+FORWARDERS, COPIERS, WORKERS = "forwarders", "copiers", "workers"
 # These clients have only the classic protocol. Their transactions name no member (KIP-447), so they get one copier.
 CLASSIC_CLIENTS = ("kafkajs", "aiokafka")
 
@@ -48,7 +50,8 @@ class WorkingDay(BackupTest):
         tls = ssl.create_default_context(cafile=Access(self.addCleanup).use(self.addCleanup).authority)
         # The leeway gives a busy machine time between a client's choice of a JWT and the node's check.
         issuer = Issuer(self.addCleanup).use(self.addCleanup, {"apps": "read append"}, leeway="15s")
-        self.command = ["env", f"TOKEN_URL={TokenEndpoint(issuer, seconds=3).url}", *self.command]
+        # Java never refreshes a JWT that has expired before it is parsed, which takes seconds on a busy machine.
+        self.token_url = TokenEndpoint(issuer, seconds=12 if self.client == "java" else 3).url
         proxies = [self.enterContext(LossyProxy(self.to_lose, self.logins, tls if self.logs_in else None))
                    for _ in range(3)]
         # The test's own requests come without TLS.
@@ -77,7 +80,10 @@ class WorkingDay(BackupTest):
         return [line["message"] for line in lines]
 
     def start(self, group: str, name: str) -> None:
-        member = Program(self.cluster, [*self.command, self.addresses, group, name, self.protocol])
+        """A worker's name is its mode."""
+        command = ([*worker_command(self.client), self.addresses, group, name] if group == WORKERS
+                   else [*self.command, self.addresses, group, name, self.protocol])
+        member = Program(self.cluster, ["env", f"TOKEN_URL={self.token_url}", *command])
         self.addCleanup(member.kill)
         self.members[group, name] = member
         self.history.append((group, name, member))
@@ -98,6 +104,11 @@ class WorkingDay(BackupTest):
             return condition()
         until(step, what, seconds)
 
+    def have_all_workers_handled(self, first_round: int) -> bool:
+        """Returns whether each worker has had an order of that round or a later one."""
+        new = {order for orders in self.rounds[first_round:] for order in orders}
+        return all(new & set(member.said("handled")) for key, member in self.members.items() if key[0] == WORKERS)
+
     def settle(self, after: str, waiting: tuple[str, str] | None = None,
                seconds: float = 2 * DEADLINE_S) -> dict[str, str]:
         """Waits for a new round in which each member has had an order, and each order one member of each group.
@@ -115,6 +126,8 @@ class WorkingDay(BackupTest):
             return False
         for group in (COPIERS, FORWARDERS):
             self.wait(lambda: is_shared(group), f"the {group} are at work after {after}", seconds)
+        if WORKERS in self.groups:
+            self.wait(lambda: self.have_all_workers_handled(first), f"the workers are at work after {after}", seconds)
         print(f"{self.protocol}: at work {time.monotonic() - began:.1f} s after {after}", flush=True)
         return owners
 
@@ -125,7 +138,8 @@ class WorkingDay(BackupTest):
         # A client that matches the pattern itself looks for new topics only every five minutes, and kafkajs never.
         if self.protocol == "classic":
             for key in self.members:
-                self.restart(*key)
+                if key[0] != WORKERS:
+                    self.restart(*key)
         owners = self.settle("a new topic")
         if self.protocol == "consumer":
             self.assertLessEqual(before.items(), owners.items(), "old partitions have moved")
@@ -227,6 +241,8 @@ class WorkingDay(BackupTest):
         self.scale_out_and_in()
         heartbeat = HEARTBEAT if self.protocol == "classic" else CONSUMER_HEARTBEAT
         self.lose_responses(FORWARDERS, PRODUCE.key, FETCH.key, OFFSET_COMMIT.key, heartbeat.key)
+        if WORKERS in self.groups:
+            self.lose_responses(WORKERS, SHARE_FETCH.key, SHARE_ACKNOWLEDGE.key, SHARE_HEARTBEAT.key)
         self.lose_responses(COPIERS, PRODUCE.key)
         # The manual tells applications of these clients to replace a producer that has lost its coordinator.
         self.copier_may_exit = self.client in CLASSIC_CLIENTS
@@ -248,7 +264,7 @@ class WorkingDay(BackupTest):
     def refresh_logins(self) -> None:
         """Most days have seen many more refreshes by now. aiokafka reconnects instead of reauthenticating."""
         kind = "first" if self.client == "aiokafka" else "again"
-        for group in (FORWARDERS, COPIERS):
+        for group in self.groups:
             self.wait(lambda: self.logins[group, kind] >= 5, f"the {group} have logged in with five more JWTs")
         self.settle(f"the logins {dict(self.logins)}")
 
@@ -261,7 +277,7 @@ class WorkingDay(BackupTest):
 
     def wait_until_idle(self) -> list[str]:
         orders = self.wait_for_outputs("orders")
-        for group in (FORWARDERS, COPIERS):
+        for group in self.groups:
             self.wait(lambda: call(self.cluster.wait_until_serving(), "GET", f"readers/{group}")[0]["behind"] == 0,
                       f"the {group} have committed the last offsets")
         return orders
@@ -277,8 +293,14 @@ class WorkingDay(BackupTest):
         self.assertEqual(set(self.orders), {order for _, order in handled})
         # The sort is stable, so each member's messages must be stored once and in order.
         self.assertEqual(*(sorted(pairs, key=lambda pair: pair[0]) for pairs in (handled, forwarded)))
+        if WORKERS in self.groups:
+            jobs = {job for group, _, member in self.history if group == WORKERS for job in member.said("handled")}
+            self.assertEqual(set(self.values("orders")), jobs - self.lost)
+            self.assertEqual([], self.values(DEAD_LETTERS))
 
     def run_day(self, client: str) -> None:
+        skip_without_installer(client)
+        self.groups = [FORWARDERS, COPIERS] if client in CLASSIC_CLIENTS else [FORWARDERS, COPIERS, WORKERS]
         self.client, self.command, self.protocol = client, member_command(client), "classic"
         # kafkajs gives up if a node stops in the middle of a login, as the manual says.
         self.logs_in = client != "kafkajs"
@@ -292,6 +314,10 @@ class WorkingDay(BackupTest):
         self.start_cluster()
         for key in ((FORWARDERS, "static-1"), (FORWARDERS, "static-2"), (COPIERS, "static-1")):
             self.start(*key)
+        if WORKERS in self.groups:
+            make_queue(self.cluster, WORKERS, {"share.isolation.level": "read_committed"})
+            for mode in ("implicit", "explicit"):
+                self.start(WORKERS, mode)
         self.addCleanup(self.day_ends.set)
         (feeder := threading.Thread(target=self.feed)).start()
         try:
@@ -308,23 +334,15 @@ class WorkingDay(BackupTest):
             error.add_note(self.members[COPIERS, "static-1"].stderr.read_text()[-5000:])
             raise
 
-    def needs_pip(self) -> None:
-        if subprocess.run(["python3", "-m", "pip", "--version"], capture_output=True).returncode:
-            self.skipTest("pip is not installed")
-
     @with_apache_kafka
     def test_java(self) -> None:
         self.run_day("java")
 
     def test_librdkafka(self) -> None:
-        self.needs_pip()
         self.run_day("librdkafka")
 
     @compiles_go
     def test_franz_go(self) -> None:
-        # Newer releases download the toolchain that the client needs.
-        if not shutil.which("go") or not subprocess.check_output(["go", "env", "GOTOOLCHAIN"]).strip():
-            self.skipTest("Go 1.21 or newer is not installed")
         self.run_day("franz-go")
 
     @unittest.skipUnless(shutil.which("npm"), "npm is not installed")
@@ -332,5 +350,4 @@ class WorkingDay(BackupTest):
         self.run_day("kafkajs")
 
     def test_aiokafka(self) -> None:
-        self.needs_pip()
         self.run_day("aiokafka")

@@ -23,6 +23,7 @@ import apache_kafka
 import decoy
 import s3_server
 from case import programs, with_apache_kafka
+from client_drivers import confluent_kafka_path
 from harness import processes
 
 TOP = pathlib.Path(__file__).resolve().parents[2]
@@ -146,6 +147,13 @@ class Manual(unittest.TestCase):
 
     def test_transactions(self) -> None:
         self.check_page("transactions")
+
+    def test_queues(self) -> None:
+        (self.folder / "examples").symlink_to(TOP / "examples")
+        self.path = f"{self.folder}/python:{self.path}"
+        self.write("python/python3",
+                   f'#!/bin/sh\nPYTHONPATH="{confluent_kafka_path()}" exec "{sys.executable}" "$@"\n').chmod(0o755)
+        self.check_page("queues")
 
     def test_dashboard(self) -> None:
         self.check_page("dashboard")

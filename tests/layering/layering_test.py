@@ -25,7 +25,7 @@ class Sources(unittest.TestCase):
 
     def test_each_example_fits_a_page(self):
         programs = [path for path in TOP.glob("examples/*/*") if path.stem == path.parent.name]
-        self.assertEqual(14, len(programs))
+        self.assertEqual(15, len(programs))
         self.assertEqual([], [path.name for path in programs if path.read_text().count("\n") > rules.EXAMPLE_LINES_MAX])
 
     def test_scripts_compile(self):

@@ -8,12 +8,24 @@ kafkajs fetch JWTs there and log in by OAUTHBEARER, without TLS. The group decid
     readers      prints each order
     forwarders   also sends "NAME ORDER" to the topic `forwarded`, with an idempotent producer
     copiers      also sends the order to the topic `copies`, in a transaction with its offset
+
+A worker is a member of a share group. It gets ADDRESSES GROUP MODE, subscribes to `orders`, and logs in and leaves like
+a member. For each delivery it prints `attempt JOB#COUNT` and `handled JOB`. In the mode `implicit`, the next poll
+accepts the jobs. In the mode `explicit`, the worker commits after each poll, and accepts all jobs but these:
+
+    flaky:ANY      is released twice, and then accepted
+    hopeless:ANY   is always released
+    invalid:ANY    is rejected
+    stuck:FILE     blocks the worker until the file exists
+    slow:FILE      is renewed until the file exists, each time with the line `renewed JOB`; librdkafka cannot do that
 """
 import contextlib
 import functools
 import pathlib
+import shutil
 import subprocess
 import tempfile
+import unittest
 
 import apache_kafka
 
@@ -42,6 +54,30 @@ def installed(package: str, *installer: str) -> pathlib.Path:
             with contextlib.suppress(OSError):
                 pathlib.Path(work, "package").rename(folder)
     return folder
+
+
+def skip_without_installer(client: str) -> None:
+    if client in PYTHON_MEMBERS and subprocess.run([*PIP[:3], "--version"], capture_output=True).returncode:
+        raise unittest.SkipTest("pip is not installed")
+    # Newer releases of Go download the toolchain that the client needs.
+    if client == "franz-go" and not (
+            shutil.which("go") and subprocess.check_output(["go", "env", "GOTOOLCHAIN"]).strip()):
+        raise unittest.SkipTest("Go 1.21 or newer is not installed")
+
+
+def confluent_kafka_path() -> pathlib.Path:
+    """Returns a PYTHONPATH for `python3` with a release that has share groups, which Debian's lacks."""
+    skip_without_installer("librdkafka")
+    return installed(PYTHON_MEMBERS["librdkafka"][0], *PIP)
+
+
+def worker_command(client: str) -> list[object]:
+    if client == "java":
+        return [*apache_kafka.JAVA, "-cp", apache_kafka.class_path(), DRIVERS / "Worker.java"]
+    if client == "franz-go":
+        skip_without_installer(client)
+        return [go_program("worker")]
+    return ["env", f"PYTHONPATH={confluent_kafka_path()}", "python3", DRIVERS / "worker.py"]
 
 
 def member_command(client: str) -> list[object]:

@@ -11,15 +11,20 @@ def printer(verb: str) -> Callable[[Consumer, list[TopicPartition]], None]:
     return lambda _, partitions: print(verb, *(one.partition for one in partitions), flush=True)
 
 
+def login_by_jwt() -> dict[str, str]:
+    if not (url := os.environ.get("TOKEN_URL")):
+        return {}
+    return {"security.protocol": "SASL_PLAINTEXT", "sasl.mechanism": "OAUTHBEARER",
+            "sasl.oauthbearer.method": "oidc", "sasl.oauthbearer.token.endpoint.url": url,
+            "sasl.oauthbearer.client.id": "app", "sasl.oauthbearer.client.secret": "any"}
+
+
 def main(addresses: str, group: str, name: str, protocol: str, authority: str = "", token: str = "") -> None:
     common = {"bootstrap.servers": addresses, "client.id": group}
     if token:
         common |= {"security.protocol": "SASL_SSL", "ssl.ca.location": authority, "sasl.mechanism": "PLAIN",
                    "sasl.username": "any", "sasl.password": token}
-    if url := os.environ.get("TOKEN_URL"):
-        common |= {"security.protocol": "SASL_PLAINTEXT", "sasl.mechanism": "OAUTHBEARER",
-                   "sasl.oauthbearer.method": "oidc", "sasl.oauthbearer.token.endpoint.url": url,
-                   "sasl.oauthbearer.client.id": "app", "sasl.oauthbearer.client.secret": "any"}
+    common |= login_by_jwt()
     copies = group == "copiers"
     if group != "readers":
         producer = Producer({**common, "enable.idempotence": True, "transactional.id": name if copies else None})

@@ -4,16 +4,14 @@ package main
 import (
 	"context"
 	"crypto/tls"
-	"encoding/json"
 	"fmt"
 	"io"
 	"log"
-	"net/http"
 	"os"
 	"strings"
 
+	"drivers/login"
 	"github.com/twmb/franz-go/pkg/kgo"
-	"github.com/twmb/franz-go/pkg/sasl/oauth"
 	"github.com/twmb/franz-go/pkg/sasl/plain"
 )
 
@@ -29,19 +27,6 @@ func printer(verb string) func(context.Context, *kgo.Client, map[string][]int32)
 			fmt.Println(verb, partition)
 		}
 	}
-}
-
-func fetchJWT(context.Context) (oauth.Auth, error) {
-	response, err := http.Get(os.Getenv("TOKEN_URL"))
-	if err != nil {
-		return oauth.Auth{}, err
-	}
-	defer response.Body.Close()
-	var fields struct {
-		AccessToken string `json:"access_token"`
-	}
-	err = json.NewDecoder(response.Body).Decode(&fields)
-	return oauth.Auth{Token: fields.AccessToken}, err
 }
 
 func options(ctx context.Context) []kgo.Opt {
@@ -60,10 +45,7 @@ func options(ctx context.Context) []kgo.Opt {
 		check(os.Setenv("SSL_CERT_FILE", os.Args[5]))
 		all = append(all, kgo.DialTLSConfig(&tls.Config{}), kgo.SASL(plain.Auth{User: "any", Pass: os.Args[6]}.AsMechanism()))
 	}
-	if os.Getenv("TOKEN_URL") != "" {
-		all = append(all, kgo.SASL(oauth.Oauth(fetchJWT)))
-	}
-	return all
+	return append(all, login.ByJWT()...)
 }
 
 func handle(fetches kgo.Fetches) (copies []*kgo.Record) {
