@@ -23,9 +23,9 @@ SUBJECTS = {
     "src/api/etcd": "etcd* grpc patroni rights beliefs logins_http",
     "src/api/grpc": "etcd* grpc checks logins_http",
     "src/api/http": "http bad_http log_calls console_calls committed_reads proxy readme shippers spellings rights "
-                    "logins_http",
-    "src/api/kafka": "kafka* logins_kafka late_requests committed_reads rights topic_rules",
-    "src/api/problems": "doctor rights alerts start_files",
+                    "logins_http kafka_queue_tools",
+    "src/api/kafka": "kafka* logins_kafka late_requests committed_reads rights topic_rules comparison",
+    "src/api/problems": "doctor rights alerts start_files kafka_queue_tools",
     "src/api/syslog": "syslog senders",
     "src/backup": BACKUPS,
     "src/bucket": "backup_bucket release start_files",
@@ -35,7 +35,7 @@ SUBJECTS = {
     "src/ctl": f"{BACKUPS} clients ctl_failover group_repair jobs keys_as_text kafka_transactions locks log_tools "
                "manual packaging reading recover retention_settings revocation secret services spellings storage "
                "typing_mistakes waits watch purge doctor beliefs published_ports logins_programs data_owner "
-               "one_address",
+               "one_address kafka_queue_tools",
     "src/election": f"{FAILOVER} links",
     "src/json_input": "topic_copies keys_as_text console_calls",
     "src/library": "library examples start beliefs logins_programs",
