@@ -13,7 +13,9 @@ TopicTable::TopicTable(std::vector<Topic> topics, std::uint64_t version)
     for (const PartitionId id : topic.partitions) partitions_.push_back({id, index++, &topic});
   }
   std::ranges::sort(by_id_, {}, &Topic::id);
-  std::ranges::sort(partitions_, {}, &Partition::id);
+  // Each topic's partitions are in order already, which makes a merge sort the faster one.
+  std::stable_sort(partitions_.begin(), partitions_.end(),
+                   [](const Partition& left, const Partition& right) { return left.id < right.id; });
 }
 
 const TopicTable::Topic* TopicTable::find(std::string_view name) const {

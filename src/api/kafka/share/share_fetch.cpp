@@ -6,7 +6,7 @@
 #include <asio/post.hpp>
 
 #include "api/kafka/fetch/delayed_fetches.hpp"
-#include "api/kafka/fetch/fetch_reads.hpp"
+#include "api/kafka/fetch/fetch_fairness.hpp"
 #include "api/kafka/fetch/fetch_records.hpp"
 #include "api/kafka/share/share_apis.hpp"
 #include "api/kafka/share/share_group.hpp"
@@ -89,11 +89,7 @@ class ShareFetch final : public DelayedFetch, public std::enable_shared_from_thi
     if (opens() && !request_.is_fetch) return refuse(Code::invalid_share_session_epoch);
     if (opens() && request_.has_acknowledgements()) return refuse(Code::invalid_request);
     if (context_->grant()) request_.client_name = context_->grant()->name();
-    auto go_on = [self = shared_from_this()] {
-      self->all_.runtime->run(std::bind_front(&ShareFetch::at_coordinator, self));
-    };
-    request_.partitions.size() <= partitions_per_step ? go_on()
-                                                      : asio::post(context_->executor(), step_.bind(go_on));
+    all_.runtime->run(std::bind_front(&ShareFetch::at_coordinator, shared_from_this()));
   }
 
   void wake() override {
@@ -424,7 +420,17 @@ void add_share_fetch(ApiTable& apis, const RuntimePtr& runtime, const asio::any_
       std::make_shared<AllShareFetches>(AllShareFetches{runtime, std::make_shared<DelayedFetches>(executor)});
   const auto handle = [all](const ContextPtr& context, ShareRequest request) {
     if (!context->client().worker) context->client().worker = std::make_shared<ShareWorker>();
-    std::make_shared<ShareFetch>(context, std::move(request), *all)->start();
+    const Cost cost{
+        .records = count_partitions(request.topics) + count_partitions(request.forgotten_topics_data),
+        .bytes = context->request_bytes()};
+    auto sort = [request = std::move(request)]() mutable {
+      return request.sort_partitions(), std::move(request);
+    };
+    auto start = [all, context](ShareRequest sorted) {
+      if (context->service().logs() != nullptr)
+        std::make_shared<ShareFetch>(context, std::move(sorted), *all)->start();
+    };
+    context->service().workers().run(cost, std::move(sort), std::move(start), context->requester());
   };
   apis.add<ShareRequest>(
       {.api_key = 78, .name = "ShareFetch", .min_version = 1, .max_version = 2, .flexible_from = 0}, handle);

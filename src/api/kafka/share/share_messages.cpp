@@ -2,20 +2,8 @@
 
 #include <algorithm>
 
-#include "api/kafka/shared_messages.hpp"
-
 namespace bellwether::kafka {
 namespace {
-
-struct RequestedSharePartition {
-  std::int32_t partition_index = 0;
-  std::vector<AcknowledgementBatch> acknowledgement_batches;
-
-  void fields(Wire& io) {
-    io.field(partition_index);
-    io.field(acknowledgement_batches);
-  }
-};
 
 struct RespondedSharePartition {
   std::int32_t partition_index = 0;
@@ -113,12 +101,12 @@ void ShareRequest::fields(Wire& io) {
     if (io.from(2)) io.field(share_acquire_mode);
   }
   if (io.from(2)) io.field(is_renew_ack);
-  std::vector<TopicPartitions<RequestedSharePartition, Uuid>> topics;
-  std::vector<PartitionsByTopicId> forgotten_topics_data;
   io.field(topics);
   if (is_fetch) io.field(forgotten_topics_data);
+}
 
-  for (auto& [topic_id, requested] : topics) {
+void ShareRequest::sort_partitions() {
+  for (auto& [topic_id, requested] : std::exchange(topics, {})) {
     for (auto& [index, batches] : requested)
       std::ranges::move(batches, std::back_inserter(partitions[{topic_id, index}].acknowledgements));
   }

@@ -12,6 +12,7 @@
 
 #include "api/kafka/fetch/fetch_messages.hpp"
 #include "api/kafka/groups/consumer_messages.hpp"
+#include "api/kafka/shared_messages.hpp"
 
 namespace bellwether::kafka {
 
@@ -84,6 +85,16 @@ struct SharePartitionData {
 };
 using SharePartitions = std::map<NamedPartition, SharePartitionData>;
 
+struct RequestedSharePartition {
+  std::int32_t partition_index = 0;
+  std::vector<AcknowledgementBatch> acknowledgement_batches;
+
+  void fields(Wire& io) {
+    io.field(partition_index);
+    io.field(acknowledgement_batches);
+  }
+};
+
 // A ShareAcknowledge is like a ShareFetch that fetches nothing, and adds no partition to its session.
 struct ShareRequest {
   static constexpr std::int32_t opening_epoch = 0;
@@ -99,13 +110,16 @@ struct ShareRequest {
   std::int32_t max_records = 0;
   std::int8_t share_acquire_mode = 0;
   bool is_renew_ack = false;
-  // A partition with malformed acknowledgements has its error already.
+  std::vector<TopicPartitions<RequestedSharePartition, Uuid>> topics;
+  std::vector<PartitionsByTopicId> forgotten_topics_data;
+
+  // sort_partitions() makes these two of the lists above, and gives malformed acknowledgements their error.
   SharePartitions partitions;
-  // These partitions are sorted.
   std::vector<NamedPartition> forgotten;
   // The handler adds the name in the client's token.
   std::string client_name;
 
+  void sort_partitions();
   bool has_acknowledgements() const;
   bool wants_records() const {
     return max_records > 0 && !is_renew_ack && share_session_epoch != closing_epoch;
