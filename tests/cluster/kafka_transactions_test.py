@@ -102,7 +102,8 @@ class KafkaTransactions(SharedClusterTest, WithTransactions):
 
     def test_api_versions_finalizes_version_2(self) -> None:
         def feature(first: int) -> bytes:
-            return b"\2\x14transaction.version" + struct.pack(">hhb", first, 2, 0)
+            levels = struct.pack(">hhb", first, 2, 0)
+            return b"\3\x14transaction.version" + levels + b"\x0eshare.version" + levels
         for version, lowest in ((3, 1), (4, 0)):
             self.assertEqual({0: feature(lowest), 1: struct.pack(">q", 1), 2: feature(2)},
                              self.connect().ask(API_VERSIONS, version)["tagged"])
