@@ -1,5 +1,8 @@
 #include "api/problems/monitor.hpp"
 
+#include <asio/post.hpp>
+#include <functional>
+
 #include "api/problems/queue_rules.hpp"
 #include "service/group_members.hpp"
 #include "service/store_service.hpp"
@@ -13,6 +16,12 @@ struct Monitor::Facts {
   consul::Nodes nodes;
   std::shared_ptr<const History> history;
   Time now;
+  std::vector<std::pair<PartitionId, Offset>> first_offsets = {};
+
+  void add_topics(service::Service& node);
+  // Adds the topics in the next step, and then gives the facts to `work`, on a worker if they are large.
+  template <typename Work, typename Done>
+  void complete(Monitor& monitor, Work work, Done done) &&;
 
   Cost cost() const {
     // Each offset and each transaction may need a few sentences.
@@ -59,33 +68,62 @@ void Monitor::start() {
   look_later();
 }
 
+// With 10,000 partitions one step cannot gather everything (CA1), so Facts::complete() adds the topics in the next.
 Monitor::Facts Monitor::gather() const {
   const service::TopicService& topics = *service_.logs();
-  const state::TopicsView::Viewer everything{
-      [](std::string_view) { return true; },
-      [&topics](PartitionId partition) { return topics.start_offset(partition, service::own_work); },
-      service::assigned_topics_at(service_)};
-  const state::Store store = service_.store()->snapshot();
-  Facts facts{
-      {std::get<StatusAnswer>(service_.status()), service_.vitals(), topics.node_retention()},
-      {state::TopicsView(topics.logs(), everything), store.readers(), topics.transactions(), topics.now_ms()},
-      store,
-      consul::Nodes(service_),
-      history_,
-      Time::clock::now()};
+  const state::TopicsView placeholder(
+      {}, {[](std::string_view) { return true; }, [](PartitionId) { return Offset{0}; }});
+  Facts facts{{std::get<StatusAnswer>(service_.status()), service_.vitals(), topics.node_retention()},
+              {placeholder, {}, state::Transactions(), topics.now_ms()},
+              service_.store()->snapshot(),
+              consul::Nodes(service_),
+              history_,
+              Time::clock::now()};
   if (topics.allows_share_groups()) facts.topics.dead_letter_topics = dead_letter_topics_in(topics.logs());
+  facts.first_offsets.reserve(topics.logs().named_partitions() + 1);
+  for (const auto& [name, topic] : topics.logs().all()) {
+    for (const PartitionId id : topic.partitions)
+      facts.first_offsets.emplace_back(id, topics.start_offset(id, service::own_work));
+  }
   return facts;
 }
 
+void Monitor::Facts::add_topics(service::Service& node) {
+  if (node.logs() == nullptr) return;
+  const service::TopicService& current = *node.logs();
+  std::size_t next = 0;
+  // The view asks in the order of the list, unless a topic was created or deleted since.
+  const auto first_kept = [&](PartitionId id) {
+    if (next < first_offsets.size() && first_offsets[next].first == id) return first_offsets[next++].second;
+    return current.start_offset(id, service::own_work);
+  };
+  topics.topics = state::TopicsView(
+      current.logs(), {[](std::string_view) { return true; }, first_kept, service::assigned_topics_at(node)});
+  topics.groups = node.store()->snapshot().readers();
+  topics.transactions = current.transactions();
+  topics.wall_clock_ms = current.now_ms();
+}
+
+template <typename Work, typename Done>
+void Monitor::Facts::complete(Monitor& monitor, Work work, Done done) && {
+  asio::post(monitor.timer_.get_executor(), [weak = monitor.weak_from_this(), facts = std::move(*this),
+                                             work = std::move(work), done = std::move(done)]() mutable {
+    const auto self = weak.lock();
+    if (!self) return;
+    self->name_.begin();
+    facts.add_topics(self->service_);
+    const Cost cost = facts.cost();
+    self->service_.workers().run(cost, std::bind_front(std::move(work), std::move(facts)), std::move(done));
+  });
+}
+
 void Monitor::list(service::ProblemQuery query, std::function<void(std::string)> done) {
-  Facts facts = gather();
-  const Cost cost = facts.cost();
-  auto write = [facts = std::move(facts), query = std::move(query)]() mutable {
+  auto write = [query = std::move(query)](Facts& facts) {
     std::string json = facts.report(query, listed_of_a_kind_max).json(facts.topics.wall_clock_ms);
     facts.history.reset();
     return json;
   };
-  service_.workers().run(cost, std::move(write), std::move(done));
+  gather().complete(*this, std::move(write), std::move(done));
 }
 
 void Monitor::silence(service::SilenceChange change, const service::GrantPtr& grant,
@@ -126,10 +164,9 @@ void Monitor::look_later(std::chrono::seconds pause) {
 void Monitor::look() {
   if (service_.logs() == nullptr) return look_later();
   name_.begin();
-  Facts facts = gather();
-  const Cost cost = facts.cost();
-  log_expired(facts.members.vitals);
-  auto follow = [facts = std::move(facts)]() mutable {
+  Facts gathered = gather();
+  log_expired(gathered.members.vitals);
+  auto follow = [](Facts& facts) {
     auto next = std::make_shared<History>();
     if (facts.is_current()) {
       follow_groups(facts.topics, *facts.history, facts.now, *next);
@@ -144,7 +181,7 @@ void Monitor::look() {
     facts.history = next;
     return std::pair(std::move(next), std::make_shared<const Report>(facts.report({}, series_of_a_kind_max)));
   };
-  service_.workers().run(cost, std::move(follow), [weak = weak_from_this()](auto result) {
+  std::move(gathered).complete(*this, follow, [weak = weak_from_this()](auto result) {
     const auto self = weak.lock();
     if (!self) return;
     self->report_ = std::move(result.second);

@@ -6,7 +6,7 @@
 #include <asio/post.hpp>
 
 #include "api/kafka/fetch/delayed_fetches.hpp"
-#include "api/kafka/fetch/fetch_fairness.hpp"
+#include "api/kafka/fetch/fetch_reads.hpp"
 #include "api/kafka/fetch/fetch_records.hpp"
 #include "api/kafka/share/share_apis.hpp"
 #include "api/kafka/share/share_group.hpp"
@@ -152,7 +152,11 @@ class ShareFetch final : public DelayedFetch, public std::enable_shared_from_thi
     const std::uint64_t changes_before = queue.changes();
     acknowledge(group);
     shorten_wait(queue);
-    if (request_.wants_records()) choose_partitions(**session, queue);
+    if (request_.wants_records()) {
+      table_ = all_.runtime->topics();
+      named_ = (*session)->partitions;
+      choose_partitions(queue);
+    }
     if (request_.share_session_epoch == ShareRequest::closing_epoch) group.close_session(request_.member_id);
     const bool writes = queue.changes() != changes_before;
     auto then = std::bind_front(&ShareFetch::on_stored, shared_from_this(), writes);
@@ -173,17 +177,18 @@ class ShareFetch final : public DelayedFetch, public std::enable_shared_from_thi
     }
   }
 
-  void choose_partitions(const ShareSession& session, const ShareQueue& queue) {
-    table_ = all_.runtime->topics();
+  // Each call takes the next part of the session's partitions (CA1).
+  void choose_partitions(const ShareQueue& queue) {
     SharePartitionFinder find(*context_, &queue);
-    for (const NamedPartition& name : session.partitions) {
-      if (const auto id = find(name)) {
-        wanted_.push_back(*id);
-      } else {
-        request_.partitions[name].fetch_error = id.error();
-      }
+    const auto sorted = static_cast<std::ptrdiff_t>(wanted_.size());
+    for (const std::size_t end = std::min(named_.size(), chosen_ + partitions_per_step); chosen_ < end;
+         ++chosen_) {
+      const auto id = find(named_[chosen_]);
+      if (!id) request_.partitions[named_[chosen_]].fetch_error = id.error();
+      if (id && *id <= table_->newest_partition()) wanted_.push_back(*id);
     }
-    if (!std::ranges::is_sorted(wanted_)) std::ranges::sort(wanted_);
+    std::sort(wanted_.begin() + sorted, wanted_.end());
+    std::inplace_merge(wanted_.begin(), wanted_.begin() + sorted, wanted_.end());
   }
 
   // A deposed leader would hand out finished records (QU6). The request's own write confirms this one, because a
@@ -201,6 +206,11 @@ class ShareFetch final : public DelayedFetch, public std::enable_shared_from_thi
 
   void on_confirmed() {
     is_acknowledged_ = true;
+    if (chosen_ < named_.size()) {
+      return asio::post(context_->executor(), step_.bind([this, self = shared_from_this()] {
+        in_group([this](ShareGroup& group) { choose_partitions(group.queue()); }, [this] { on_confirmed(); });
+      }));
+    }
     if (wanted_.empty()) return respond({});
     wake_at(deadline_);
     context_->on_interrupt([weak = weak_from_this()] {
@@ -400,6 +410,9 @@ class ShareFetch final : public DelayedFetch, public std::enable_shared_from_thi
   LockOwner owner_ = LockOwner::none;
   std::int32_t lock_ms_ = 0;
   TopicTablePtr table_;
+  // choose_partitions() has taken the first `chosen_` of the session's partitions.
+  std::vector<NamedPartition> named_;
+  std::size_t chosen_ = 0;
   // The session's partitions that have no error are listed here, sorted.
   std::vector<PartitionId> wanted_;
   Claim claim_;

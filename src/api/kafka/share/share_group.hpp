@@ -22,6 +22,9 @@ class ShareGroup final : public CoordinatedGroup {
 
   // A group is open once it has raised its generation. The functions up to close_session() need that.
   bool is_open() const { return queue_ != nullptr; }
+  std::size_t prepare(const ShareHeartbeatRequest& request, std::size_t first) {
+    return members_.prepare(request, *queue_, first);
+  }
   void heartbeat(const ShareHeartbeatRequest& request, ShareMembers::Respond respond) {
     members_.heartbeat(request, *queue_, std::move(respond));
   }

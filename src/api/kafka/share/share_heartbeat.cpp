@@ -1,5 +1,6 @@
 // Handles ShareGroupHeartbeat (QU4, QU5).
 #include <algorithm>
+#include <asio/post.hpp>
 
 #include "api/kafka/fetch/time_search.hpp"
 #include "api/kafka/share/share_apis.hpp"
@@ -17,7 +18,14 @@ class ShareHeartbeat : public std::enable_shared_from_this<ShareHeartbeat> {
     request_.client_host = context_->client().host;
   }
 
-  void start() { runtime_->run(std::bind_front(&ShareHeartbeat::at_coordinator, shared_from_this())); }
+  void start() {
+    if (context_->service().logs() != nullptr)
+      runtime_->run(std::bind_front(&ShareHeartbeat::at_coordinator, shared_from_this()));
+  }
+
+  void start_in_next_step() {
+    asio::post(context_->executor(), step_.bind(std::bind_front(&ShareHeartbeat::start, shared_from_this())));
+  }
 
  private:
   ConsumerHeartbeatResponse check(Coordinator* coordinator, const state::ConsumerGroups& group_store) const {
@@ -50,11 +58,13 @@ class ShareHeartbeat : public std::enable_shared_from_this<ShareHeartbeat> {
         !coordinator->has_space_for_members(request_.is_join()))
       return hold("the active groups have reached their memory limit");
     if (const auto queries = missing_starts(group_store); !queries.empty()) return search(queries);
-    // Making the table of topics takes as long as starting its partitions, so it precedes the wait for the group (CA1).
-    runtime_->topics();
     const auto self = shared_from_this();
     const auto beat = [&](ShareGroup& group) {
       if (!group.is_open()) return group.when_open(std::bind_front(&ShareHeartbeat::on_open, self));
+      if (request_.subscribed_topic_names && prepared_names_ < request_.subscribed_topic_names->size()) {
+        prepared_names_ = group.prepare(request_, prepared_names_);
+        return start_in_next_step();
+      }
       group.heartbeat(request_, [context = context_](ConsumerHeartbeatResponse response) {
         context->respond(std::move(response));
       });
@@ -123,7 +133,9 @@ class ShareHeartbeat : public std::enable_shared_from_this<ShareHeartbeat> {
   const RuntimePtr runtime_;
   const ContextPtr context_;
   service::TopicService& topics_ = *context_->service().logs();
+  const StepName step_ = StepName::current();
   ShareHeartbeatRequest request_;
+  std::size_t prepared_names_ = 0;
 };
 
 }  // namespace
@@ -132,7 +144,9 @@ void add_share_heartbeat(ApiTable& apis, const RuntimePtr& runtime) {
   apis.add<ShareHeartbeatRequest>(
       {.api_key = 76, .name = "ShareGroupHeartbeat", .min_version = 1, .max_version = 1, .flexible_from = 0},
       [runtime](const ContextPtr& context, ShareHeartbeatRequest request) {
-        std::make_shared<ShareHeartbeat>(runtime, context, std::move(request))->start();
+        // After a change of the topics, making their table takes a step of its own (CA1).
+        runtime->topics();
+        std::make_shared<ShareHeartbeat>(runtime, context, std::move(request))->start_in_next_step();
       });
 }
 

@@ -37,6 +37,27 @@ ConsumerHeartbeatResponse ShareMembers::check_sender(const ShareHeartbeatRequest
   return {Code::fenced_member_epoch, "the member has to rejoin"};
 }
 
+std::size_t ShareMembers::prepare(const ShareHeartbeatRequest& request, const ShareQueue& queue,
+                                  std::size_t first) {
+  constexpr std::size_t partitions_max = 1'000;
+  constexpr std::size_t partitions_per_name = 16;
+  if (!request.subscribed_topic_names) return 0;
+  const auto& names = *request.subscribed_topic_names;
+  const auto found = members_.find(request.member_id);
+  const Code code =
+      check_sender(request, found == members_.end() ? nullptr : found->second.record.get()).error_code;
+  if (code != Code::none || request.member_epoch < 0 ||
+      topics_.size() + names.size() > limits::share_topic_names_max)
+    return names.size();
+  const TopicTablePtr table = environment_.topics();
+  for (std::size_t cost = 0; first < names.size() && cost < partitions_max; ++first) {
+    const TopicTable::Topic* topic = table->find(names[first]);
+    cost += partitions_per_name + (topic == nullptr ? 0 : topic->partitions.size());
+    start_topic(std::string(names[first]), request, queue);
+  }
+  return first;
+}
+
 void ShareMembers::heartbeat(const ShareHeartbeatRequest& request, const ShareQueue& queue, Respond respond) {
   const auto refuse = [&](ConsumerHeartbeatResponse refusal) {
     environment_.defer(std::move(respond), std::move(refusal));
@@ -55,10 +76,16 @@ void ShareMembers::heartbeat(const ShareHeartbeatRequest& request, const ShareQu
   if ((needs_epoch || request.is_join()) && !make_space_for(next))
     return refuse({Code::group_max_size_reached,
                    "the subscriptions of a share group may have 1 MiB, and name 4,000 topics"});
+  const TopicTablePtr table = environment_.topics();
+  auto subscribed = topics_.cend();
   for (const std::string& name : *next.names) {
-    // After this error a client sends its subscription again, by which the handler finds the starts.
-    if (!start_topic(name, request, queue)) return refuse({Code::coordinator_not_available});
-    needs_epoch = needs_epoch || topics_.at(name).epoch > next.epoch;
+    subscribed = find_after(topics_, subscribed, name);
+    if (subscribed == topics_.end() || subscribed->second.checked_at != table->version()) {
+      // After this error a client sends its subscription again, by which the handler finds the starts.
+      if (!start_topic(name, request, queue)) return refuse({Code::coordinator_not_available});
+      if (subscribed == topics_.end()) subscribed = topics_.find(name);
+    }
+    needs_epoch = needs_epoch || subscribed->second.epoch > next.epoch;
   }
   if (needs_epoch) {
     next.previous_epoch = request.member_epoch;
@@ -74,7 +101,6 @@ void ShareMembers::heartbeat(const ShareHeartbeatRequest& request, const ShareQu
     has_changed_ = true;
   }
   std::vector<PartitionsByTopicId> assignment;
-  const TopicTablePtr table = environment_.topics();
   for (auto& [topic, indexes] : share_assignment(*member.record, topics_, *table))
     assignment.push_back({topic->id, std::move(indexes)});
   respond_after(member.awaited_write, {std::move(respond),
@@ -106,6 +132,7 @@ bool ShareMembers::make_space_for(const MemberRecord& next) {
   SubscriptionSize size;
   for (const MemberRecordPtr& member : after.group.members) size.add(*member);
   if (!size.is_allowed()) return false;
+  if (topics_.size() + next.names->size() <= limits::share_topic_names_max) return true;
   const auto added = static_cast<std::size_t>(std::ranges::count_if(
       *next.names, [this](const std::string& name) { return !topics_.contains(name); }));
   if (topics_.size() + added <= limits::share_topic_names_max) return true;
@@ -115,7 +142,6 @@ bool ShareMembers::make_space_for(const MemberRecord& next) {
   std::erase_if(topics_, [&](const auto& topic) {
     return table->find(topic.first) == nullptr && !std::ranges::binary_search(used, topic.first);
   });
-  std::erase_if(checked_, [this](const std::string& name) { return !topics_.contains(name); });
   return topics_.size() + added <= limits::share_topic_names_max;
 }
 
@@ -126,10 +152,10 @@ bool ShareMembers::start_topic(const std::string& name, const ShareHeartbeatRequ
   const TopicTable::Topic* topic = table->find(name);
   const auto partitions = topic == nullptr ? std::span<const PartitionId>() : topic->partitions;
   const PartitionId end{partitions.empty() ? 0 : number(partitions.back()) + 1};
-  const bool is_known = topics_.contains(name);
-  const bool is_checked = checked_.contains(name);
-  const PartitionId started_end = is_known ? topics_.at(name).started_end : PartitionId{};
-  if (is_checked && started_end == end) return true;
+  const auto known = topics_.find(name);
+  const bool is_known = known != topics_.end();
+  const bool is_checked = is_known && known->second.checked_at != 0;
+  const PartitionId started_end = is_known ? known->second.started_end : PartitionId{};
 
   std::vector<StoredStart> starts;
   for (const PartitionId id : partitions) {
@@ -145,10 +171,10 @@ bool ShareMembers::start_topic(const std::string& name, const ShareHeartbeatRequ
     if (!request.starts_by_time.contains(start.partition)) return false;
     start.offset = request.starts_by_time.at(start.partition);
   }
-  checked_.insert(name);
+  if (is_known) known->second.checked_at = table->version();
   if (is_known && started_end == end && starts.empty()) return true;
   std::ranges::move(starts, std::back_inserter(new_starts_));
-  topics_[name] = {end, epoch_ + 1};
+  topics_[name] = {end, epoch_ + 1, table->version()};
   has_changed_ = true;
   return true;
 }
@@ -212,7 +238,7 @@ CoordinatedGroup::Write ShareMembers::begin_write() {
                       encode_share_record(topics_, group)};
   const std::size_t size = write.assignment.encoded_members.size();
   next_write_at_ = environment_.next_write_after(next_write_at_, size);
-  // The names are in three containers.
+  // The names are in two maps, and in the subscriptions.
   constexpr std::size_t name_overhead_bytes = 256;
   bytes_ = 3 * size + members_.size() * (sizeof(Member) + sizeof(MemberRecord)) +
            topics_.size() * name_overhead_bytes;
@@ -229,7 +255,6 @@ void ShareMembers::on_stored() {
 // The new starts are given up, or they would keep members from leaving, and an operator from deleting the group.
 void ShareMembers::on_no_space() {
   topics_ = stored_topics_;
-  checked_.clear();
   new_starts_.clear();
   has_changed_ = true;
   next_write_at_ = environment_.now + StoredStart::retry_ms;

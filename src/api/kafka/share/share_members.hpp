@@ -7,7 +7,6 @@
 #include <deque>
 #include <functional>
 #include <map>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -25,6 +24,9 @@ class ShareMembers {
   ShareMembers(GroupEnvironment& environment, const ShareSettings& settings,
                const state::GroupAssignment* stored);
 
+  // Does a bounded part of what heartbeat() would do for the request's names from `first` on (CA1). Returns the position
+  // of the first name that is left.
+  std::size_t prepare(const ShareHeartbeatRequest& request, const ShareQueue& queue, std::size_t first);
   void heartbeat(const ShareHeartbeatRequest& request, const ShareQueue& queue, Respond respond);
   std::uint64_t due() const;
   void on_time();
@@ -75,8 +77,6 @@ class ShareMembers {
   SubscribedTopics topics_;
   SubscribedTopics topics_in_flight_;
   SubscribedTopics stored_topics_;
-  // These topics are known to have their starts. An operator may have deleted those of the others.
-  std::set<std::string, std::less<>> checked_;
   std::deque<StoredStart> new_starts_;
 
   // The first write raises the generation (QU10).

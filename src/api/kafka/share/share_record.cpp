@@ -22,6 +22,14 @@ struct EncodedSubscribedTopic {
 
 }  // namespace
 
+SubscribedTopics::const_iterator find_after(const SubscribedTopics& topics,
+                                            SubscribedTopics::const_iterator previous,
+                                            std::string_view name) {
+  return previous != topics.end() && ++previous != topics.end() && previous->first == name
+             ? previous
+             : topics.find(name);
+}
+
 std::vector<std::string> ShareGroupRecord::names_in_use() const {
   std::set<const void*> seen;
   std::set<std::string_view> names;
@@ -35,10 +43,12 @@ std::vector<TopicTable::Indexes> share_assignment(const MemberRecord& member,
                                                   const SubscribedTopics& subscribed,
                                                   const TopicTable& topics) {
   std::vector<TopicTable::Indexes> assignment;
+  auto known = subscribed.end();
   for (const std::string& name : *member.names) {
-    const auto known = subscribed.find(name);
+    known = find_after(subscribed, known, name);
     TopicTable::Indexes started{topics.find(name), {}};
     if (known == subscribed.end() || started.topic == nullptr) continue;
+    started.partitions.reserve(started.topic->partitions.size());
     for (const PartitionId id : started.topic->partitions) {
       if (id < known->second.started_end)
         started.partitions.push_back(static_cast<std::int32_t>(started.partitions.size()));
@@ -55,10 +65,12 @@ std::string encode_share_record(const SubscribedTopics& topics, const GroupRecor
   Wire io = Wire::writing({});
   io.constant(share_record_version);
   io.field(listed);
-  std::string bytes;
   const Chunks chunks = io.take_output();
+  const std::string members = encode_group_record(group);
+  std::string bytes;
+  bytes.reserve(chunks.size() + members.size());
   for (const Bytes& chunk : chunks.all) bytes += chunk.text();
-  return bytes + encode_group_record(group);
+  return std::move(bytes) + members;
 }
 
 ShareGroupRecord decode_share_record(const state::GroupAssignment* stored) {

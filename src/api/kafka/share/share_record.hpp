@@ -17,9 +17,15 @@ struct SubscribedTopic {
   PartitionId started_end{};
   // The partitions have last changed in this group epoch.
   std::int32_t epoch = 0;
+  // The starts were last checked at this TopicTable::version(). The value is not stored, because a reset may delete them.
+  std::uint64_t checked_at = 0;
 };
 // The map has every name to which the group has subscribed, also if no member does so now (QU5).
 using SubscribedTopics = std::map<std::string, SubscribedTopic, std::less<>>;
+
+// Sorted names mostly follow each other in the map, so the entry after `previous` is tried before a search (CA1).
+SubscribedTopics::const_iterator find_after(const SubscribedTopics& topics,
+                                            SubscribedTopics::const_iterator previous, std::string_view name);
 
 struct ShareGroupRecord {
   SubscribedTopics topics;

@@ -8,12 +8,16 @@ namespace {
 std::vector<NamedPartition> partitions_after(const ShareRequest& request,
                                              std::span<const NamedPartition> before) {
   std::vector<NamedPartition> named;
+  named.reserve(request.partitions.size());
   for (const auto& [name, data] : request.partitions) {
     if (request.is_fetch) named.push_back(name);
   }
+  if (before.empty() && request.forgotten.empty()) return named;
   std::vector<NamedPartition> all;
+  all.reserve(before.size() + named.size());
   std::ranges::set_union(before, named, std::back_inserter(all));
   std::vector<NamedPartition> kept;
+  kept.reserve(all.size());
   std::ranges::set_difference(all, request.forgotten, std::back_inserter(kept));
   return kept;
 }
