@@ -7,15 +7,23 @@ namespace bellwether::kafka {
 
 TopicTable::TopicTable(std::vector<Topic> topics, std::uint64_t version)
     : topics_(std::move(topics)), version_(version) {
+  std::size_t count = 0;
   for (const Topic& topic : topics_) {
     by_id_.push_back(&topic);
-    std::int32_t index = 0;
-    for (const PartitionId id : topic.partitions) partitions_.push_back({id, index++, &topic});
+    count += topic.partitions.size();
   }
+  // In the order of their creation, the topics list their partitions by id, unless some were added later (CA1).
+  std::ranges::sort(by_id_, {}, [](const Topic* topic) {
+    return topic->partitions.empty() ? PartitionId{} : topic->partitions.front();
+  });
+  partitions_.reserve(count);
+  for (const Topic* topic : by_id_) {
+    std::int32_t index = 0;
+    for (const PartitionId id : topic->partitions) partitions_.push_back({id, index++, topic});
+  }
+  if (!std::ranges::is_sorted(partitions_, {}, &Partition::id))
+    std::ranges::sort(partitions_, {}, &Partition::id);
   std::ranges::sort(by_id_, {}, &Topic::id);
-  // Each topic's partitions are in order already, which makes a merge sort the faster one.
-  std::stable_sort(partitions_.begin(), partitions_.end(),
-                   [](const Partition& left, const Partition& right) { return left.id < right.id; });
 }
 
 const TopicTable::Topic* TopicTable::find(std::string_view name) const {

@@ -39,7 +39,7 @@ ConsumerHeartbeatResponse ShareMembers::check_sender(const ShareHeartbeatRequest
 
 std::size_t ShareMembers::prepare(const ShareHeartbeatRequest& request, const ShareQueue& queue,
                                   std::size_t first) {
-  constexpr std::size_t partitions_max = 1'000;
+  constexpr std::size_t partitions_max = 250;
   constexpr std::size_t partitions_per_name = 16;
   if (!request.subscribed_topic_names) return 0;
   const auto& names = *request.subscribed_topic_names;
@@ -219,7 +219,7 @@ std::map<std::string, std::uint64_t> ShareMembers::sessions_left_ms() const {
 
 // If a name were stored before its starts, the next leader would deliver the topic's whole history (QU5).
 CoordinatedGroup::Write ShareMembers::begin_write() {
-  constexpr std::size_t starts_max = 1'000;
+  constexpr std::size_t starts_max = 250;
   CoordinatedGroup::Write write;
   for (; !new_starts_.empty() && write.starts.size() < starts_max; new_starts_.pop_front())
     write.starts.push_back(std::move(new_starts_.front()));
