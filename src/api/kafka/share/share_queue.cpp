@@ -135,11 +135,12 @@ SharePartition::Available ShareQueue::examine(Loaded& partition) {
   const auto available =
       partition.records.available(may_grow ? end : std::min(end, partition.records.window_end()));
   if (available.count == 0 && end < partition.records.start() + settings_.window) {
-    partition.growth = host_.when_grown(
-        stored_.name(), {.partition = id, .offset = end, .isolation = isolation()}, [this, &partition] {
-          make_ready(partition);
-          if (!host_.bounds(partition.id)) swept_.insert(partition.id);
-        });
+    partition.growth =
+        host_.when_grown(stored_.name(), {.partition = id, .offset = end, .isolation = isolation()},
+                         lifetime_.guard([this, &partition] {
+                           make_ready(partition);
+                           if (!host_.bounds(partition.id)) swept_.insert(partition.id);
+                         }));
   }
   return available;
 }
@@ -305,6 +306,14 @@ void ShareQueue::fail_pending(Code code) {
   for (auto& [position, done] : after_stored_) environment_.defer(std::move(done), code);
   for (auto& [number, waiter] : waiters_)
     environment_.defer(std::move(waiter.on_claim), tl::unexpected(code));
+  // Freeing 10,000 partitions with their watches takes longer than a step may (CA1).
+  const auto unloaded = std::make_shared<std::map<PartitionId, Loaded>>(std::exchange(loaded_, {}));
+  for (std::size_t count = 0; count < unloaded->size(); count += examined_per_step) {
+    environment_.responses.emplace_back([unloaded] {
+      for (std::size_t left = examined_per_step; left > 0 && !unloaded->empty(); --left)
+        unloaded->erase(unloaded->begin());
+    });
+  }
 }
 
 // ---- time

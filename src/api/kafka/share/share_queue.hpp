@@ -75,6 +75,7 @@ class ShareQueue {
 
   std::uint64_t due() const;
   void work();
+  // The queue must be destroyed right after this call.
   void fail_pending(Code code);
   bool is_idle() const {
     return waiters_.empty() && unwritten_.empty() && failing_.empty() && unlogged_.empty();
@@ -150,6 +151,8 @@ class ShareQueue {
   std::string why_skipped_;
   std::set<PartitionId> unlogged_;
   std::uint64_t next_log_at_ = 0;
+  // The partitions' watches outlive the queue by some steps.
+  Lifetime lifetime_;
 };
 
 }  // namespace bellwether::kafka
