@@ -1,6 +1,7 @@
 #include "api/http/topics/topic_routes.hpp"
 
 #include <algorithm>
+#include <deque>
 #include <optional>
 #include <string>
 #include <utility>
@@ -35,12 +36,14 @@ struct TopicFacts {
 };
 using AllFacts = std::shared_ptr<std::vector<TopicFacts>>;
 
-struct OldestSearch {
+struct FactSearch {
   struct Partition {
     PartitionId id{};
     // This is the index of the partition's topic among the facts.
     std::size_t topic = 0;
   };
+  // The facts of these topics are still to be gathered.
+  std::deque<std::string> names;
   AllFacts facts = std::make_shared<std::vector<TopicFacts>>();
   // These partitions have messages, and are still to be searched.
   std::vector<Partition> partitions;
@@ -48,7 +51,7 @@ struct OldestSearch {
 };
 
 // Searching 10,000 partitions in one step would take too long (CA1). The round trip to a worker lets other requests run.
-void find_oldest(const TopicCall::Ptr& call, const std::shared_ptr<OldestSearch>& search) {
+void find_oldest(const TopicCall::Ptr& call, const std::shared_ptr<FactSearch>& search) {
   constexpr std::size_t partitions_at_once_max = 256;
   const std::size_t first =
       search->partitions.size() - std::min(search->partitions.size(), partitions_at_once_max);
@@ -71,13 +74,21 @@ void find_oldest(const TopicCall::Ptr& call, const std::shared_ptr<OldestSearch>
   call->service().logs()->find_times(std::move(asked), service::own_work, std::move(found));
 }
 
-// The caller has chosen the topics by the token's permissions. A token that may only append to a topic sees these facts, too.
-void gather_facts(const TopicCall::Ptr& call, const std::vector<const state::Topic*>& topics,
-                  std::function<void(const AllFacts&)> done) {
-  const auto search = std::make_shared<OldestSearch>();
-  search->done = std::move(done);
+// A topic that is deleted between two steps is left out.
+void gather_next_facts(const TopicCall::Ptr& call, const std::shared_ptr<FactSearch>& search) {
+  constexpr std::size_t partitions_per_step = 1'024;
   auto& topic_service = *call->service().logs();
-  for (const state::Topic* topic : topics) {
+  for (std::size_t partitions = 0; !search->names.empty(); search->names.pop_front()) {
+    if (partitions >= partitions_per_step) {
+      return call->service().workers().put_aside([] { return true; },
+                                                 [call, search](bool) {
+                                                   call->resume();
+                                                   gather_next_facts(call, search);
+                                                 });
+    }
+    const state::Topic* topic = call->topics().find(search->names.front());
+    if (topic == nullptr) continue;
+    partitions += topic->partitions.size();
     TopicFacts facts{topic->name, topic->id, topic->retain_ms, topic->policy, topic_service.usage_of(*topic)};
     for (const PartitionId id : topic->partitions) {
       const auto bounds = topic_service.span(id, service::own_work).value_or(service::PartitionBounds{});
@@ -96,6 +107,15 @@ void gather_facts(const TopicCall::Ptr& call, const std::vector<const state::Top
   }
   const auto brief = query_value(target_of(call->request()).query, "brief");
   brief&& flag_of(*brief).value_or(false) ? search->done(search->facts) : find_oldest(call, search);
+}
+
+// The caller has chosen the topics by the token's permissions. A token that may only append to a topic sees these facts, too.
+void gather_facts(const TopicCall::Ptr& call, std::deque<std::string> names,
+                  std::function<void(const AllFacts&)> done) {
+  const auto search = std::make_shared<FactSearch>();
+  search->names = std::move(names);
+  search->done = std::move(done);
+  gather_next_facts(call, search);
 }
 
 void write_facts(JsonWriter& out, const TopicFacts& topic, const FieldNames& words) {
@@ -155,11 +175,11 @@ std::string json_of_topic(const TopicFacts& topic, std::string_view configs, con
 }
 
 void answer_with_topics(const TopicCall::Ptr& call) {
-  std::vector<const state::Topic*> usable;
+  std::deque<std::string> usable;
   for (const auto& [name, topic] : call->topics().all()) {
-    if (service::may_use_log(call->grant(), name)) usable.push_back(&topic);
+    if (service::may_use_log(call->grant(), name)) usable.emplace_back(name);
   }
-  gather_facts(call, usable, [call](const AllFacts& gathered) {
+  gather_facts(call, std::move(usable), [call](const AllFacts& gathered) {
     constexpr std::uint64_t bytes_of_a_topic = 512;
     call->answer(
         {.records = gathered->size(), .bytes = gathered->size() * bytes_of_a_topic},
@@ -170,7 +190,7 @@ void answer_with_topics(const TopicCall::Ptr& call) {
 void answer_with_topic(const TopicCall::Ptr& call, const std::string& name) {
   const state::Topic* topic = call->find_or_refuse(name);
   if (topic == nullptr) return;
-  gather_facts(call, {topic},
+  gather_facts(call, {topic->name},
                [call, configs = configs_as_set(topic->configs, topic->retain_ms)](const AllFacts& gathered) {
                  call->answer(json_of_topic(gathered->front(), configs, call->request()));
                });
