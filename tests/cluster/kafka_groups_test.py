@@ -131,8 +131,8 @@ class KafkaGroups(SharedClusterTest):
         for types, expected in (([], ["classic"]), (["share", "Classic"], ["classic"]), (["consumer"], [])):
             listed = kafka.ask(LIST_GROUPS, 5, types=types)["groups"]
             self.assertEqual(expected, [one["type"] for one in listed if one["group"] == "typed"])
-        read_delete_describe, omitted = 0b101001000, -2 ** 31
-        for is_asked, expected_bits in ((True, [read_delete_describe, omitted]), (False, [omitted, omitted])):
+        all_on_a_group, omitted = 0b110101001000, -2 ** 31
+        for is_asked, expected_bits in ((True, [all_on_a_group, omitted]), (False, [omitted, omitted])):
             described = kafka.ask(DESCRIBE_GROUPS, 5, groups=["typed", ""], with_rights=is_asked)["groups"]
             self.assertEqual(expected_bits, [one["rights"] for one in described])
 

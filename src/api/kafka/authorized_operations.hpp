@@ -23,8 +23,8 @@ constexpr std::int32_t describe_configs = 1 << 10;
 constexpr std::int32_t alter_configs = 1 << 11;
 constexpr std::int32_t idempotent_write = 1 << 12;
 
-// A client that may describe a group may also read as a member and delete the group.
-constexpr std::int32_t on_group = read | remove | describe;
+// A client that may describe a group may also read as a member, and configure and delete the group.
+constexpr std::int32_t on_group = read | remove | describe | describe_configs | alter_configs;
 
 // The caller must have checked that the token may see the topic.
 inline std::int32_t on_topic(const service::GrantPtr& grant, std::string_view name) {

@@ -102,8 +102,7 @@ void describe_share_groups(const RuntimePtr& runtime, const ContextPtr& context,
         for (const std::string_view group_id : request.group_ids) {
           auto& group = response.results.emplace_back(describe_share_group(snapshot, group_id));
           if (request.include_authorized_operations && group.error_code == Code::none)
-            group.authorized_operations =
-                operations::on_group | operations::describe_configs | operations::alter_configs;
+            group.authorized_operations = operations::on_group;
         }
         return encode(response, version);
       });
