@@ -10,7 +10,7 @@ from typing import Any
 from comparison_probe import Probe
 from comparison_share_steps import (ATTEMPTS, LOCK_MS, USUAL, Range, accept_all, acknowledge, configured, delivery,
                                     described, empty_group, fetch, holder, lag, listed, next_jobs, offsets, outcome,
-                                    produce, queue, ranges, summary, transactor, worker)
+                                    produce, queue, ranges, second_worker, summary, transactor, worker)
 from harness.waiting import until
 from small_kafka import Call, Fields, batch
 from small_kafka_admin import (ALTER_CONFIGS, CREATE_PARTITIONS, CREATE_TOPICS, DELETE_RECORDS, DESCRIBE_CONFIGS,
@@ -179,24 +179,19 @@ def releases(limit: int, probe: Probe) -> Fields:
 
 
 def expiry(probe: Probe) -> Fields:
-    first, second = holder(probe, {LOCK_MS: 1000}), worker(probe, "b").join()
+    first, second = holder(probe, {LOCK_MS: 1000}), second_worker(probe)
     return {"lock_ms": first.last["lock_ms"], "second": delivery(second), "late": accept_all(probe, first)}
 
 
 def waiting_for_bytes(probe: Probe) -> Fields:
-    """In about half of the attempts, Kafka gives the second member nothing while the first one waits."""
-    first, second = holder(probe), worker(probe, "b").join()
-
-    def overtake() -> Fields | None:
-        produce(probe, 2)
-        first.begin_to_fetch(max_wait_ms=30_000, min_bytes=100_000)
-        # This round trip lets the first fetch arrive before the second.
-        probe.metadata(probe.topic)
-        taken = second.fetch(max_wait_ms=500)
-        probe.produce(batch([bytes(200_000)]))
-        rest = jobs_in(first.receive())
-        return {"second": len(taken), "first": len(rest)} if taken else None
-    return dict(until(overtake, "the second member gets the records for which the first one is waiting"))
+    first, second = holder(probe), second_worker(probe)
+    produce(probe, 2)
+    first.begin_to_fetch(max_wait_ms=30_000, min_bytes=100_000)
+    # This round trip lets the first fetch arrive before the second.
+    probe.metadata(probe.topic)
+    taken = next_jobs(second)
+    probe.produce(batch([bytes(200_000)]))
+    return {"second": len(taken), "first": len(jobs_in(first.receive()))}
 
 
 def with_transactions(isolation: str, probe: Probe) -> Fields:
@@ -229,7 +224,7 @@ def closed_connection(probe: Probe) -> Fields:
     first = holder(probe)
     epoch = first.session_epoch
     first.disconnect()
-    return {"second": delivery(worker(probe, "b").join()), "first": fetch(first, session_epoch=epoch)}
+    return {"second": delivery(second_worker(probe)), "first": fetch(first, session_epoch=epoch)}
 
 
 def closed_session(by_fetch: bool, probe: Probe) -> Fields:
@@ -237,7 +232,7 @@ def closed_session(by_fetch: bool, probe: Probe) -> Fields:
     epoch, topics = member.session_epoch, ranges(probe, (0, 1, [ACCEPT]))
     close = partial(fetch, member) if by_fetch else partial(acknowledge, probe, member)
     return {"close": close(session_epoch=-1, topics=topics), "afterwards": fetch(member, session_epoch=epoch),
-            "second": summary(worker(probe, "b").join().take(2))}
+            "second": summary(second_worker(probe).take(2))}
 
 
 def wrong_epochs(probe: Probe) -> Fields:
@@ -305,7 +300,7 @@ def each_type(probe: Probe) -> Fields:
 
 
 def of_another_member(probe: Probe) -> Fields:
-    first, second = holder(probe), worker(probe, "b").join()
+    first, second = holder(probe), second_worker(probe)
     return {"fetch": fetch(second), "second": accept_all(probe, second), "first": accept_all(probe, first)}
 
 
@@ -327,7 +322,7 @@ def after_reset(probe: Probe) -> Fields:
     acknowledge(probe, member, (0, 3, [RELEASE, RELEASE, RELEASE, ACCEPT]))
     member.close()
     return {"reset": reset(probe.connection, probe.group, probe.topic, 2), "offsets": offsets(probe),
-            "jobs": delivery(worker(probe, "b").join())}
+            "jobs": delivery(second_worker(probe))}
 
 
 def dead_letters(copies: str, probe: Probe) -> Fields:

@@ -1,6 +1,7 @@
 """The steps of which comparison_share_cases.py builds its cases."""
 import contextlib
 import itertools
+import math
 from collections.abc import Mapping, Sequence
 from typing import Any
 
@@ -32,6 +33,13 @@ def produce(probe: Probe, *sizes: int, **where: Any) -> None:
 def worker(probe: Probe, member: str = "a", topic: str = "", version: int = 2) -> Worker:
     """Kafka ends a session with its connection only if the member id is a UUID in Base64."""
     return Worker(probe.connect, probe.group, [topic or probe.topic], member.ljust(22, "A"), version)
+
+
+def second_worker(probe: Probe) -> Worker:
+    """Returns a member that fetches the first partition, which Kafka may have assigned only to the other member."""
+    member = worker(probe, "b").join()
+    member.assignment, member.next_heartbeat = {probe.topic_id: [0]}, math.inf
+    return member
 
 
 def queue(probe: Probe, *sizes: int, configs: Fields | None = None, version: int = 2) -> Worker:
