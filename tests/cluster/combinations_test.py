@@ -11,6 +11,7 @@ import os
 import random
 import shutil
 import subprocess
+import tempfile
 import time
 from collections.abc import Iterable, Iterator
 from typing import Any
@@ -20,7 +21,7 @@ from harness import processes
 from harness.waiting import until
 from kafka_clients_test import needs_kcat
 from logs_restored_test import call
-from small_kafka import METADATA, PRODUCE, Connection, Fields, batch
+from small_kafka import LIST_OFFSETS, METADATA, PRODUCE, Connection, Fields, batch
 from small_kafka_admin import DELETE_RECORDS
 from small_kafka_groups import Consumer, codes_in, commit, places
 from small_kafka_share import EARLIEST, GAP, RELEASE, Job, Worker, configure, error_in, records_in
@@ -280,12 +281,26 @@ class Combinations(BackupTest):
         return self.undo_by_restore(topic, self.take_numbers(topic))
 
     def event_restore_to_a_time(self, topic: Topic) -> bool:
-        limit_ms = now_ms() + 2
-        until(lambda: now_ms() > limit_ms, "the limit has passed")
+        limit = until(self.back_up_a_moment, "the backup has the entries around a moment")
         held = self.take_numbers(topic)
         self.back_up()
-        limit = datetime.datetime.fromtimestamp(limit_ms / 1000, datetime.UTC).isoformat(timespec="milliseconds")
         return self.undo_by_restore(topic, held, "--to-time", limit)
+
+    def back_up_a_moment(self) -> str | None:
+        """Returns the present time, or None if the cleaner has dropped its entries before the backup got them."""
+        self.request("PUT", "kv/fence", "before")
+        limit_ms = now_ms() + 2
+        until(lambda: now_ms() > limit_ms, "the limit has passed")
+        self.request("PUT", "kv/fence", "after")
+        self.back_up()
+        limit = datetime.datetime.fromtimestamp(limit_ms / 1000, datetime.UTC).isoformat(timespec="milliseconds")
+        with tempfile.TemporaryDirectory() as scratch:
+            trial = subprocess.run([self.cluster.program("bellwetherctl"), "restore", self.folder, "--to-time", limit,
+                                    "--data-dir", f"{scratch}/data"], capture_output=True, text=True, timeout=60)
+        if trial.returncode == 0:
+            return limit
+        self.assertRegex(trial.stderr, "does not reach back so far|has a gap there")
+        return None
 
     def event_second_restore(self, topic: Topic) -> bool:
         self.back_up()
@@ -421,7 +436,12 @@ class Combinations(BackupTest):
                   "the member has the topic")
             for number, end in enumerate(self.offsets(topic, "next")):
                 self.assertEqual(0, commit(kafka, log=topic.name, offset=end, version=9, part=number, **member.name))
-                self.assertEqual(end, places(kafka, "members")[topic.name, number])
+                # While no message follows a restore's gap, Kafka clients see the gap's start as the end (LG13).
+                latest = [{"name": topic.name, "parts": [{"index": number, "time": -1}]}]
+                shown = kafka.ask(LIST_OFFSETS, 7, topics=latest)["topics"][0]["parts"][0]["offset"]
+                self.assertTrue(shown == end or 0 <= shown <= end - 1_000_000, (shown, end))
+                self.assertEqual([], [one for one in topic.partitions[number].committed() if one.offset >= shown])
+                self.assertEqual(shown, places(kafka, "members")[topic.name, number])
 
     def read_as_worker(self, topic: Topic) -> None:
         """A share consumer gets each committed record until it accepts it. It releases a few, for the next event."""

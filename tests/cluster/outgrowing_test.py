@@ -295,7 +295,7 @@ class OutgrowingToKafka(PageTest):
         self.cluster.wait_until_whole(3)
         self.end_an_open_transaction()
         self.assertCountEqual(self.orders, self.consume("old", "billing", "orders"))
-        self.assertGreater(min(places(self.connect(), "billing").values()), 2 ** 32)
+        self.assertGreater(min(places(self.connect(), "billing").values()), 1_000_000, "beyond the restore's gap")
         self.wait_for_copy()
 
         self.follow("move groups")
