@@ -3,6 +3,7 @@ import os
 import re
 import shutil
 import textwrap
+import time
 import unittest
 
 import conda_forge
@@ -162,7 +163,10 @@ class UnderKubernetes(DeploymentTest):
     def restore(self):
         output_of(*self.kubernetes.entrance(), programs() / "bellwetherctl", "backup",
                   self.kubernetes.folder / "backup", "--clusterip", self.SERVICE, seconds=TIMEOUT_S)
-        for step in ("kubectl delete statefulset", "kubectl cp backup", "kubectl delete pod bellwether-restore"):
+        self.follow_readme("kubectl delete statefulset")
+        # The worker's clock has lost time under load, and restore refuses a clock that is behind the backup.
+        self.machine.run(f"date --set @{time.time():.0f}")
+        for step in ("kubectl cp backup", "kubectl delete pod bellwether-restore"):
             self.follow_readme(step)
         self.wait_until_whole()
 
