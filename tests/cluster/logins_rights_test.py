@@ -13,6 +13,7 @@ from rights_test import TOKENS, PermissionTable, allowed_by
 # that the table's requests need.
 FIRST_RELEASE = "39ea785"
 EARLY_RELEASES = {"0ea03a2", "c5dbd229", "6acea481"}
+RELEASES_WITHOUT_GROUP_CONFIGS = {"528fc75d", "a13edd5a"}
 
 
 class WithJwts(PermissionTable):
@@ -44,6 +45,14 @@ class LoginRights(WithJwts):
 
 @with_older_release
 class LoginRightsInAnUpgrade(WithJwts):
+    def by_http(self, protocol: str, request: Http, token: str) -> bool:
+        """A token that may set a group config is told that the leader is too old. The others are refused."""
+        assert OLD_PROGRAMS
+        sets_config = request.target.endswith("/app-reader") and request.body and any(request.body["configs"].values())
+        if sets_config and not RELEASES_WITHOUT_GROUP_CONFIGS.isdisjoint(OLD_PROGRAMS.parts):
+            request = request._replace(status=501)
+        return super().by_http(protocol, request, token)
+
     def test_hold_under_a_leader_of_an_older_release(self) -> None:
         assert OLD_PROGRAMS
         if FIRST_RELEASE in OLD_PROGRAMS.parts:
