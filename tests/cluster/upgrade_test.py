@@ -183,6 +183,12 @@ class Upgrade(ClusterTest):
         self.assertEqual((40, 2 * MIB), (first["offset"], len(first["message"])))
 
     def test_old_data_opens_on_a_full_disk_and_a_trim_frees_it(self) -> None:
+        self.check_trim_on_full_disk(keeps_checkpoints=True)
+
+    def test_a_trim_frees_a_full_disk_whose_only_checkpoint_is_at_the_end(self) -> None:
+        self.check_trim_on_full_disk(keeps_checkpoints=False)
+
+    def check_trim_on_full_disk(self, keeps_checkpoints: bool) -> None:
         if os.geteuid() != 0:
             self.skipTest("only root can mount a small file system")
         new = self.cluster.programs
@@ -203,6 +209,9 @@ class Upgrade(ClusterTest):
             return bool(answer["type"] == "appended")
         until(lambda: not append() and len(stored) > 130, "the last segment is full")
         node.stop()
+        if not keeps_checkpoints:
+            for checkpoint in sorted(node.data.glob("log/*.checkpoint"))[:-1]:
+                checkpoint.unlink()
         disk.fill()
         self.cluster.programs = new
         node.start()

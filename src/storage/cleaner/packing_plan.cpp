@@ -98,6 +98,15 @@ std::uint64_t bytes_to_pack(const DiskLayout& layout, const PackingTerms& terms,
   return bytes + terms.position_after(to) - terms.position_after(from);
 }
 
+// The newest segment stays until there is a next one, so its packed batches would take the space for that (RT25).
+bool duplicates_newest_segment(Index to, const CleaningRules& rules, const PackingTerms& terms) {
+  if (!terms.lacks_next_segment || terms.purge_border > terms.base) return false;
+  const std::vector<Extent>& segments = rules.layout().segments;
+  const Index border = segments.empty() ? terms.archive_end : segments.back().to;
+  const std::uint64_t tolerated_bytes = std::max(rules.segment_bytes() / 8, 2 * terms.checkpoint_bytes);
+  return terms.position_after(to) > terms.position_after(border) + tolerated_bytes;
+}
+
 // Segments go only when the base passes them, so a long step could fill the disk with copies. The cleaner then packs
 // one segment, and asks for a checkpoint there (RT25).
 PackingPlan fit_to_free_space(PackingPlan plan, const CleaningRules& rules, const PackingTerms& terms) {
@@ -110,7 +119,8 @@ PackingPlan fit_to_free_space(PackingPlan plan, const CleaningRules& rules, cons
   std::uint64_t needed_bytes = bytes_to_pack(layout, terms, plan.to);
   // Beyond the cleaner's own share, the log may take a segment and a checkpoint meanwhile.
   if (needed_bytes > rules.segment_bytes()) needed_bytes += rules.segment_bytes() + terms.checkpoint_bytes;
-  if (needed_bytes <= layout.space->free_bytes) return plan;
+  if (needed_bytes <= layout.space->free_bytes && !duplicates_newest_segment(plan.to, rules, terms))
+    return plan;
   if (terms.ends_before_checkpoint) return follow;
   if (!layout.segments.empty()) plan.to = std::min(plan.to, layout.segments.front().to);
   return plan;

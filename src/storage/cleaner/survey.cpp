@@ -169,6 +169,10 @@ Extent Survey::newest_segment(const Terms& terms) {
   const SegmentHeader header = files_.map().segments().back().header;
   Extent extent{.id = header.number, .bytes = files_.map().durable_position() - header.start};
   measure(extent, extent.bytes, files_.map().newest_usage(), terms);
+  // The batches that the archive has already need no second copy.
+  const std::uint64_t archived_to = files_.map().position_behind(terms.manifest.end);
+  if (archived_to > header.start)
+    extent.dead_bytes = std::clamp(archived_to - header.start, extent.dead_bytes, extent.bytes);
   return extent;
 }
 

@@ -133,6 +133,22 @@ TEST(PackingPlan, WithLittleSpaceTheBaseFollowsEachSegment) {
   EXPECT_EQ(plan().missing_checkpoint, 10u);
 }
 
+TEST(PackingPlan, WithoutANextSegmentTheNewestOneIsNotPacked) {
+  DiskLayout layout{
+      .files = {}, .segments = extents({whole}), .space = DiskSpace{2 * whole, 3 * whole, whole, 0}};
+  PackingTerms terms{.checkpoints = {16}, .position_after = [](Index index) { return index * whole / 10; }};
+  const auto plan = [&] { return plan_packing(CleaningRules(layout, {}, whole, true), terms); };
+  EXPECT_EQ(plan().to, 16U);
+  terms.lacks_next_segment = true;
+  EXPECT_EQ(plan().to, 10U);
+  layout.segments.clear();
+  terms.archive_end = 10;
+  terms.ends_before_checkpoint = true;
+  EXPECT_EQ(plan().missing_checkpoint, 10U);
+  terms.checkpoint_bytes = whole / 2;
+  EXPECT_EQ(plan().to, 16U);
+}
+
 TEST(PackingPlan, TheBaseDoesNotReachIntoASegmentThatIsAboutToExpire) {
   DiskLayout layout{.files = {}, .segments = extents({whole, whole, 0})};
   PackingTerms terms{.checkpoints = {11, 21},

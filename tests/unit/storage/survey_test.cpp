@@ -35,4 +35,18 @@ TEST(Survey, TheOldestDataOfAFullPartitionIsExpiringOnlyWhileThePartitionGrows) 
   EXPECT_EQ(expiring(90'000, 0), 0);
 }
 
+TEST(Survey, PackedBatchesOfTheNewestSegmentAreDead) {
+  test::LogOfParts model(1);
+  model.add_groups({{.part = 1, .bytes = 2'000}});
+  test::UnthreadedLog log;
+  ASSERT_TRUE(log.write({test::promise(1), model.record_from(1), replication::DecidedRecord{model.last()}}));
+  BatchSource source(log.files, test::small_segment_bytes);
+  Survey survey(log.files, source);
+  Manifest manifest;
+  const state::LiveTable table{model.last(), {{.id = PartitionId{1}, .partition = PartitionId{1}}}};
+  EXPECT_GE(survey.newest_segment({manifest, table}).live_bytes(), 2'000U);
+  manifest.end = model.last();
+  EXPECT_TRUE(survey.newest_segment({manifest, table}).is_dead());
+}
+
 }  // namespace bellwether::storage::survey_test

@@ -300,6 +300,42 @@ void a_full_member_packs_only_up_to_the_end_of_a_dead_segment(const Life& life) 
   stage.expect_everything_at(stage.follower);
 }
 
+// The cleaner packed the newest segment to reach the only checkpoint. It then kept space for packing that segment
+// again, so the next segment never fitted.
+void a_full_member_does_not_keep_its_newest_segment_twice(const Life& life) {
+  Shape shape = quick(shape_of(life, 1));
+  shape.segment_bytes = 32'768;
+  shape.retentions = {{}};
+  Stage stage(shape, false);
+  Cluster& cluster = stage.cluster;
+  const NodeId id = stage.steady_leader();
+  TopicLoad load(cluster, life.seed);
+  ByteDisk& disk = *cluster.machine(id).bytes;
+  const std::uint64_t capacity_bytes = shape.segment_bytes * 37 / 10;
+  disk.leave_free(capacity_bytes - disk.used_bytes());
+  for (int left = 400; disk.room() < replication::Room::low; --left) {
+    stage.expect(left > 0, "the disk fills up");
+    load.append(disk.has_file(".index") ? "long" : "short", 100);
+    cluster.run_for(units(5));
+    disk.do_all_jobs();
+  }
+  cluster.checkpoint(id);
+  cluster.run_for(rounds(2));
+  disk.do_all_jobs();
+  cluster.crash(id, false);
+  storage::memory::Image files = disk.copied();
+  const auto is_checkpoint = [](const auto& file) { return file.first.ends_with(".checkpoint"); };
+  while (std::ranges::count_if(files, is_checkpoint) > 1)
+    files.erase(std::ranges::find_if(files, is_checkpoint));
+  disk.go_back_to(files, false);
+  disk.leave_free(capacity_bytes - disk.used_bytes());
+  cluster.start(id);
+  cluster.run_for(rounds(10));
+  load.trim("short", 0);
+  stage.wait_until([&] { return stage.replica(id).base() > 0 && disk.room() == replication::Room::enough; },
+                   200, "the trim makes room");
+}
+
 // A start once made the next segment from the space that was left for the cleaner, so a full disk stayed full.
 void a_restart_leaves_the_cleaner_its_space(const Life& life) {
   ArchiveStage stage(life);
@@ -459,6 +495,8 @@ std::vector<Scenario> retention_scenarios() {
        a_full_member_borrows_the_table},
       {"late-checkpoint", "RT12", "a full member packs only up to the end of a dead segment",
        a_full_member_packs_only_up_to_the_end_of_a_dead_segment},
+      {"packed-newest-segment", "RT25", "a full member does not keep its newest segment twice",
+       a_full_member_does_not_keep_its_newest_segment_twice},
       {"restart-when-full", "RT12", "a restart leaves the cleaner its space",
        a_restart_leaves_the_cleaner_its_space},
       {"purge", "RT26", "a purge erases trimmed messages and nothing else",
