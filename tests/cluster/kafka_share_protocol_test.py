@@ -12,10 +12,12 @@ from comparison_share_steps import (LOCK_MS, Range, accept_all, acknowledge, fet
 from comparison_test import wait_for_coordinator
 from harness import processes
 from harness.waiting import until
+from queue_case import QueueTest
 from small_kafka import Connection, request
 from small_kafka_share import (ACCEPT, GAP, REJECT, RELEASE, RENEW, SHARE_ACKNOWLEDGE, SHARE_FETCH, group_configs,
                                share_offsets)
 
+SESSION_LIMIT_REACHED = 133
 LOWEST, HIGHEST = -2 ** 63, 2 ** 63 - 1
 # The member has locked the offsets 0 to 3, and 4 to 7 have not been delivered.
 MALFORMED: list[list[Range]] = [
@@ -83,6 +85,20 @@ class MalformedAcknowledgements(SharedClusterTest):
                     kafka.send_frame(frame[:-missing])
                     self.assertIsNone(kafka.receive_frame())
         self.assert_unchanged()
+
+
+class LeakedSessions(QueueTest):
+    def test_stop_only_their_own_connection(self) -> None:
+        def enter(member: int, epoch: int = 0) -> int:
+            return int(kafka.ask(SHARE_FETCH, 2, group=self.name, member=str(member), session_epoch=epoch)["error"])
+        self.cluster.add_node()
+        other = self.create_queue()
+        kafka = self.connect()
+        self.assertEqual([0] * 100 + [SESSION_LIMIT_REACHED], [enter(member) for member in range(101)])
+        self.produce(b"job")
+        self.assertEqual(0, other.acknowledge(other.take(1)))
+        self.assertEqual(0, enter(0), "a session can be replaced")
+        self.assertEqual([0, 0, SESSION_LIMIT_REACHED], [enter(0, epoch=-1), enter(100), enter(101)])
 
 
 class InterruptedAttempt(ClusterTest):

@@ -74,6 +74,8 @@ constexpr std::size_t commit_metadata_bytes_max = 1024 * 1024;
 // The first limit is for all share sessions of a node, and the second for their partitions together.
 constexpr std::size_t share_sessions_max = 10'000;
 constexpr std::size_t share_session_partitions_max = 2'000'000;
+// Clients open one session on a connection.
+constexpr std::size_t connection_share_sessions_max = 100;
 // A group remembers this many topic names to which it has subscribed (QU5).
 constexpr std::size_t share_topic_names_max = 4'000;
 // A response has at most this size, or one batch, because its locks run while a slow client receives it.

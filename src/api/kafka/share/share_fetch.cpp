@@ -15,8 +15,8 @@ namespace bellwether::kafka {
 
 // A connection keeps this state from one share request to the next.
 struct ShareWorker {
-  // The connection has opened sessions in these groups.
-  std::set<std::string> groups;
+  // These are the lifetimes of the sessions that the connection has opened, by group and member id.
+  std::map<std::pair<std::string, std::string>, std::weak_ptr<void>> sessions;
   // This estimate of the worker's locks only decides how long a fetch waits.
   std::uint64_t unacknowledged = 0;
   FetchClock::time_point delivered_at;
@@ -38,7 +38,9 @@ struct AllShareFetches {
 
 // A node that stops or has lost its majority has no coordinator, so closing its connections ends no attempt (QU6).
 void close_share_sessions(const RuntimePtr& runtime, const std::shared_ptr<Client>& client) {
-  for (const std::string& group_id : client->worker->groups) {
+  std::set<std::string> groups;
+  for (const auto& [ids, lifetime] : client->worker->sessions) groups.insert(ids.first);
+  for (const std::string& group_id : groups) {
     runtime->post([group_id, client](Coordinator* coordinator, const state::ConsumerGroups& group_store) {
       if (coordinator == nullptr) return;
       coordinator->with_share_group(group_store, group_id, Coordinator::IfAbsent::fail,
@@ -128,17 +130,29 @@ class ShareFetch final : public DelayedFetch, public std::enable_shared_from_thi
     respond({});
   }
 
+  std::pair<std::string, std::string> session_key() const {
+    return {std::string(request_.group_id), std::string(request_.member_id)};
+  }
+
+  // A client that leaks sessions must not take those of all other workers.
+  bool has_room_for_session() {
+    std::erase_if(worker_.sessions, [](const auto& session) { return session.second.expired(); });
+    return worker_.sessions.size() < limits::connection_share_sessions_max ||
+           worker_.sessions.contains(session_key());
+  }
+
   void enter(ShareGroup& group) {
     if (!group.is_open()) {
       return group.when_open([self = shared_from_this()](bool is_open) {
         is_open ? self->start() : self->fail(Code::not_leader_or_follower);
       });
     }
+    if (opens() && !has_room_for_session()) return refuse(Code::share_session_limit_reached);
     Client& client = context_->client();
     const auto session = group.sessions().enter(request_, &client);
     if (!session) return refuse(session.error());
     if (opens()) {
-      worker_.groups.emplace(request_.group_id);
+      worker_.sessions[session_key()] = (*session)->lifetime.watch();
       worker_.unacknowledged = 0;
       client.on_closed = std::bind_front(&close_share_sessions, all_.runtime);
     }
