@@ -62,8 +62,12 @@ void Cluster::hear_stranger(const Hello& hello, NodeId at, const std::shared_ptr
 
 void Cluster::link_up_between(NodeId a, NodeId b) {
   if (!network.is_linked(a, b)) return;
+  // A real node reports a connection before it sends on it. After a later report the leader would send its window
+  // twice (L4), which distorts the times on a limited link.
+  const bool is_limited = bandwidth_.bytes_per_tick.contains(a) || bandwidth_.bytes_per_tick.contains(b);
   for (const auto& [at, peer] : {Direction{a, b}, Direction{b, a}}) {
-    after(units(random.between(0.2, 3)), [this, at = at, peer = peer] { report_link(at, peer, true); });
+    const Ticks delay = units(random.between(0.2, is_limited ? 0.3 : 3));
+    after(delay, [this, at = at, peer = peer] { report_link(at, peer, true); });
   }
 }
 
