@@ -14,7 +14,7 @@ from small_kafka_admin import (ALTER_CONFIGS, ALTER_REASSIGNMENTS, CREATE_TOPICS
 from small_kafka_groups import codes_in
 from small_kafka_transactions import DESCRIBE_PRODUCERS
 
-UNKNOWN_PARTITION, INVALID_ASSIGNMENT, NONE_IN_PROGRESS = 3, 39, 85
+UNKNOWN_PARTITION, INVALID_ASSIGNMENT, POLICY_VIOLATION, NONE_IN_PROGRESS = 3, 39, 44, 85
 
 
 def ask(node: Node, kind: Call, version: int, **fields: object) -> Fields:
@@ -118,6 +118,28 @@ class TopicRules(WithCtl, SharedClusterTest):
                        topics=[{"name": name, "parts": [{"time": -3}]} for name in ("stamped", "stamped-copy")])
         [greatest_ms] = {topic["parts"][0]["time"] for topic in response["topics"]}
         self.assertAlmostEqual(time.time(), greatest_ms / 1000, delta=600)
+
+
+class ManyTopics(ClusterTest):
+    def test_a_list_that_takes_several_steps_has_the_facts_of_each_topic(self) -> None:
+        node = self.cluster.add_node()
+        # The number of a topic is also its number of messages, in tens.
+        names = {number: f"topic-{number:02}" for number in range(1, 12)}
+        for number, name in names.items():
+            call(node, "PUT", f"topics/{name}", '{"partitions":250}')
+            parts = [{"index": index, "records": batch([b"m"])} for index in range(10 * number)]
+            self.assertEqual({0}, set(codes_in(ask(node, PRODUCE, 9, topics=[{"name": name, "parts": parts}]))))
+        [listed] = call(node, "GET", "topics")
+        self.assertEqual([("messages", 0, None),
+                          *((name, 10 * number, call(node, "GET", f"topics/{name}")[0]["oldest"] or "a time")
+                            for number, name in names.items())],
+                         [(topic["name"], topic["messages"], topic["oldest"]) for topic in listed["topics"]])
+
+    def test_a_request_for_too_many_creates_none(self) -> None:
+        node = self.cluster.add_node()
+        response = ask(node, CREATE_TOPICS, 7, topics=[{"name": f"topic-{number}"} for number in range(2001)])
+        self.assertEqual([POLICY_VIOLATION] * 2001, [topic["error"] for topic in response["topics"]])
+        self.assertEqual(["messages"], [topic["name"] for topic in call(node, "GET", "topics")[0]["topics"]])
 
 
 class DetailsForProducers(ClusterTest):

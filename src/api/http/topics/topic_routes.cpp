@@ -50,7 +50,15 @@ struct FactSearch {
   std::function<void(const AllFacts&)> done;
 };
 
-// Searching 10,000 partitions in one step would take too long (CA1). The round trip to a worker lets other requests run.
+// One step for 10,000 partitions would take too long (CA1). The round trip to a worker lets other requests run.
+void continue_later(const TopicCall::Ptr& call, std::function<void()> step) {
+  auto resume = [call, step = std::move(step)](bool) {
+    call->resume();
+    step();
+  };
+  call->service().workers().put_aside([] { return true; }, std::move(resume));
+}
+
 void find_oldest(const TopicCall::Ptr& call, const std::shared_ptr<FactSearch>& search) {
   constexpr std::size_t partitions_at_once_max = 256;
   const std::size_t first =
@@ -68,8 +76,7 @@ void find_oldest(const TopicCall::Ptr& call, const std::shared_ptr<FactSearch>& 
     }
     search->partitions.resize(first);
     if (first == 0) return search->done(search->facts);
-    call->service().workers().put_aside([] { return true; },
-                                        [call, search](bool) { find_oldest(call, search); });
+    continue_later(call, [call, search] { find_oldest(call, search); });
   };
   call->service().logs()->find_times(std::move(asked), service::own_work, std::move(found));
 }
@@ -79,13 +86,8 @@ void gather_next_facts(const TopicCall::Ptr& call, const std::shared_ptr<FactSea
   constexpr std::size_t partitions_per_step = 1'024;
   auto& topic_service = *call->service().logs();
   for (std::size_t partitions = 0; !search->names.empty(); search->names.pop_front()) {
-    if (partitions >= partitions_per_step) {
-      return call->service().workers().put_aside([] { return true; },
-                                                 [call, search](bool) {
-                                                   call->resume();
-                                                   gather_next_facts(call, search);
-                                                 });
-    }
+    if (partitions >= partitions_per_step)
+      return continue_later(call, [call, search] { gather_next_facts(call, search); });
     const state::Topic* topic = call->topics().find(search->names.front());
     if (topic == nullptr) continue;
     partitions += topic->partitions.size();
@@ -106,7 +108,8 @@ void gather_next_facts(const TopicCall::Ptr& call, const std::shared_ptr<FactSea
     search->facts->push_back(std::move(facts));
   }
   const auto brief = query_value(target_of(call->request()).query, "brief");
-  brief&& flag_of(*brief).value_or(false) ? search->done(search->facts) : find_oldest(call, search);
+  if (brief && flag_of(*brief).value_or(false)) return search->done(search->facts);
+  find_oldest(call, search);
 }
 
 // The caller has chosen the topics by the token's permissions. A token that may only append to a topic sees these facts, too.
