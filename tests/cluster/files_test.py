@@ -274,6 +274,11 @@ class ProducerOfFiles(SharedClusterTest):
         self.assertIn("wide.log is not shipped: the text is UTF-16", producer.said())
         self.assertEqual(0, producer.stop())
 
+    def test_fails_at_the_end_if_a_line_was_too_long(self):
+        status, said = self.ship(self.file("a.log", b"one\n" + b"x" * (20 << 20) + b"\ntwo\n"))
+        self.assertEqual((1, [b"one", b"two"]), (status, self.stored()), said)
+        self.assertIn("the line at byte 4 is left out", said)
+
     def test_says_which_pattern_matches_nothing(self):
         self.file("a.log", b"one\n")
         status, said = self.ship(self.directory / "*.log", self.directory / "{a,b}*.log")

@@ -96,6 +96,8 @@ class PublishedPorts(BehindPorts):
             members = ask(side[1], "/v3/cluster/member/list", b"{}")["members"]
             self.assertEqual([[f"http://{one}"] for one in side], [member["clientURLs"] for member in members])
             self.assertEqual([[f"http://{one}"] for one in advertised], [member["peerURLs"] for member in members])
+        self.ctl(self.leader_port, "move-leader", self.follower_ports[0])
+        until(lambda: ask(self.leader_port, "/v1/status/leader") == self.follower_ports[0], "the other member leads")
         if shutil.which("etcdctl"):
             subprocess.run([*self.laptop.entrance, "env", "no_proxy=*", "etcdctl", "--endpoints", self.ports[1],
                             "endpoint", "health", "--cluster"], capture_output=True, timeout=60, check=True)

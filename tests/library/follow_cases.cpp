@@ -37,6 +37,14 @@ TEST(Following, AGroupPassesAnAbortedTransactionThatOnlyAnUncommittedReadShows) 
             nullptr);
 }
 
+TEST(Following, AShareGroupIsRefused) {
+  Client client;
+  fill(client, 1);
+  order({"ctl", "group", own_name(), "--topic", own_name(), "--to", "earliest", "--create", "--share"});
+  EXPECT_TRUE(
+      fails(client.follow(own_name(), {.reader = own_name()}).try_next(), Kind::refused, "is a share group"));
+}
+
 TEST(Following, AReaderGoesOnWithTheMessageThatItHasNotFinished) {
   Client client;
   fill(client, 10);
