@@ -8,6 +8,7 @@
 
 #include "api/etcd/errors.hpp"
 #include "api/etcd/keys.hpp"
+#include "service/topic_service.hpp"
 
 namespace bellwether::etcd {
 namespace {

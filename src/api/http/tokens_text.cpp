@@ -19,16 +19,16 @@ std::string json_of(const std::vector<service::Service::TokenInUse>& tokens, con
     if (!token.email.empty()) object["email"] = token.email;
     list.push_back(std::move(object));
   }
-  ordered_json all{{"tokens", std::move(list)}};
-  if (keyring != nullptr && keyring->logins()) all["providers"] = keyring->logins()->labels();
+  ordered_json document{{"tokens", std::move(list)}};
+  if (keyring != nullptr && keyring->logins()) document["providers"] = keyring->logins()->labels();
   if (keyring != nullptr && keyring->knows_revoked() && !keyring->revoked()->empty()) {
     // During a rotation, a name is revoked under each secret.
-    std::set<std::string_view> names;
+    std::set<std::string_view> revoked_names;
     for (const std::string_view bearer : *keyring->revoked())
-      names.insert(bearer.substr(bearer.find(' ') + 1));
-    all["revoked"] = names;
+      revoked_names.insert(bearer.substr(bearer.find(' ') + 1));
+    document["revoked"] = revoked_names;
   }
-  return all.dump(-1, ' ', false, ordered_json::error_handler_t::replace) + "\n";
+  return document.dump(-1, ' ', false, ordered_json::error_handler_t::replace) + "\n";
 }
 
 std::string permissions_json(const service::GrantPtr& grant) {
