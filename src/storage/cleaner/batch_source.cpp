@@ -129,7 +129,8 @@ std::optional<Usage> BatchSource::usage_of(const SegmentPlace& segment, Index fr
   const SegmentHeader& header = segment.header;
   from = std::max(from, segment.first.index - 1);
   if (from + 1 >= segment.live_end) return Usage();
-  if (auto tallied = files_.map().take_usage(header.number); tallied && tallied->is_exact)
+  // A start has an empty tally of the last segment that it has skipped, which must not replace the file.
+  if (auto tallied = files_.map().take_usage(header.number); tallied && tallied->is_exact && tallied->to > 0)
     save(header, *std::move(tallied));
 
   Result<Usage> usage;

@@ -400,7 +400,7 @@ bool Cleaner::begin_extension(const CleaningRules& rules, Pace pace) {
   if (plan.missing_checkpoint) make_checkpoint_(*plan.missing_checkpoint);
   if (plan.next_base > 0 && !files_.checkpoints().hold(plan.next_base)) return false;
   Index to = plan.to;
-  if (to <= current->end) to = end_past_damage();
+  if (to <= current->end) to = end_past_damage(plan.missing_checkpoint.has_value());
   if (to <= current->end && !is_low_on_space_) to = successor_of_lost_base();
   if (to <= current->end) return false;
   packs_by_ms_.reset();
@@ -411,12 +411,13 @@ bool Cleaner::begin_extension(const CleaningRules& rules, Pace pace) {
 
 // Other members may have a damaged entry only in their archives. The archive then has to pass the entry's segment
 // (RT7), and reaches for a checkpoint so that the base can follow. Returns 0 if there is no such entry.
-Index Cleaner::end_past_damage() {
+Index Cleaner::end_past_damage(bool awaits_replay) {
   if (damaged_entry_ == 0) {
     damaged_entry_ = archive_.take_damaged_entry();
     damaged_since_ms_ = view_.now_ms;
   }
-  if (view_.peers.empty()) damaged_since_ms_ = view_.now_ms;
+  // A single node gains nothing by packing, unless the damage keeps a replay from making the base's checkpoint.
+  if (view_.peers.empty() && !awaits_replay) damaged_since_ms_ = view_.now_ms;
   if (view_.now_ms < damaged_since_ms_ + entry_repair_ms) return 0;
 
   const auto found = files_.map().holding(damaged_entry_);

@@ -67,7 +67,7 @@ class Cleaner {
   bool remove_dead_files(const DiskLayout& layout);
   bool begin_repair(const DiskLayout& layout);
   bool begin_extension(const CleaningRules& rules, Pace pace);
-  Index end_past_damage();
+  Index end_past_damage(bool awaits_replay);
   bool begin_rewrite(std::span<const Extent> files);
   bool scan_old_segment(const DiskLayout& layout);
   bool continue_job(Pace pace);

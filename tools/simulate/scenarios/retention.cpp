@@ -265,10 +265,13 @@ void a_full_member_borrows_the_table(const Life& life) {
   const replication::Replica& full = stage.replica(stage.follower);
   // The disk's space is fixed, and nothing dies until the member takes no more entries.
   stage.cluster.fill_up(stage.follower, true);
-  for (int left = 400; full.last() + 5 > stage.cluster.history().last(); --left) {
+  const auto lags = [&] { return full.last() + 5 <= stage.cluster.history().last(); };
+  for (int left = 400; !lags(); --left) {
     stage.expect(left > 0, "the member's disk fills up");
     stage.load.append("long", 40);
     stage.cluster.run_for(units(5));
+    // The member may be about to free some space by itself, and would then learn of the trim from the log.
+    if (lags()) stage.cluster.run_for(rounds(3));
     stage.expect(stage.cluster.machine(stage.follower).is_running(), "the full member keeps running");
   }
   stage.load.trim("long", 0);
@@ -300,9 +303,8 @@ void a_full_member_packs_only_up_to_the_end_of_a_dead_segment(const Life& life) 
   stage.expect_everything_at(stage.follower);
 }
 
-// The cleaner packed the newest segment to reach the only checkpoint. It then kept space for packing that segment
-// again, so the next segment never fitted.
-void a_full_member_does_not_keep_its_newest_segment_twice(const Life& life) {
+// A single node has a full disk and only its newest checkpoint. Its oldest segment is then trimmed.
+void trim_before_the_only_checkpoint(const Life& life, bool is_damaged) {
   Shape shape = quick(shape_of(life, 1));
   shape.segment_bytes = 32'768;
   shape.retentions = {{}};
@@ -322,18 +324,33 @@ void a_full_member_does_not_keep_its_newest_segment_twice(const Life& life) {
   cluster.checkpoint(id);
   cluster.run_for(rounds(2));
   disk.do_all_jobs();
+  // A power cut could lose the segment's usage file, without which a damaged segment counts as live.
+  cluster.machine(id).stops_in_order = is_damaged;
   cluster.crash(id, false);
   storage::memory::Image files = disk.copied();
   const auto is_checkpoint = [](const auto& file) { return file.first.ends_with(".checkpoint"); };
   while (std::ranges::count_if(files, is_checkpoint) > 1)
     files.erase(std::ranges::find_if(files, is_checkpoint));
   disk.go_back_to(files, false);
+  if (is_damaged) stage.expect(disk.damage_entry_before(shape.segment_bytes / 2), "an old entry is damaged");
   disk.leave_free(capacity_bytes - disk.used_bytes());
   cluster.start(id);
   cluster.run_for(rounds(10));
   load.trim("short", 0);
   stage.wait_until([&] { return stage.replica(id).base() > 0 && disk.room() == replication::Room::enough; },
                    200, "the trim makes room");
+}
+
+// The cleaner packed the newest segment to reach the only checkpoint. It then kept space for packing that segment
+// again, so the next segment never fitted.
+void a_full_member_does_not_keep_its_newest_segment_twice(const Life& life) {
+  trim_before_the_only_checkpoint(life, false);
+}
+
+// The cleaner waited for ever for a checkpoint that no replay could reach. A start also discarded the usage of the
+// damaged segment, which could not be counted again.
+void a_single_node_cleans_past_damage_in_dead_data(const Life& life) {
+  trim_before_the_only_checkpoint(life, true);
 }
 
 // A start once made the next segment from the space that was left for the cleaner, so a full disk stayed full.
@@ -497,6 +514,8 @@ std::vector<Scenario> retention_scenarios() {
        a_full_member_packs_only_up_to_the_end_of_a_dead_segment},
       {"packed-newest-segment", "RT25", "a full member does not keep its newest segment twice",
        a_full_member_does_not_keep_its_newest_segment_twice},
+      {"damage-before-checkpoint", "RT7", "a single node cleans past damage in dead data",
+       a_single_node_cleans_past_damage_in_dead_data},
       {"restart-when-full", "RT12", "a restart leaves the cleaner its space",
        a_restart_leaves_the_cleaner_its_space},
       {"purge", "RT26", "a purge erases trimmed messages and nothing else",

@@ -5,15 +5,21 @@
 #include <utility>
 
 namespace bellwether::simulation {
+namespace {
+
+storage::EntryReader::OnDamage report_to_archive(storage::LogFiles& files) {
+  return [&files](const storage::Damage& damage) { files.archive().on_damaged_entry(damage.last); };
+}
+
+}  // namespace
 
 ArchiveThreads::ArchiveThreads(storage::LogFiles& files, const storage::LogOptions& options,
                                const storage::CleanerEvents& events)
-    : entries_(files.folder(), files.map(), {},
-               [&files](const storage::Damage& damage) { files.archive().on_damaged_entry(damage.last); }),
+    : entries_(files.folder(), files.map(), {}, report_to_archive(files)),
       partitions_(files.map(), entries_, files.archive()),
       cleaner_(files, options, events, [this, &files, retention = options.retention](Index index) {
         if (!backfill_) {
-          backfill_entries_.emplace(files.folder(), files.map(), nullptr);
+          backfill_entries_.emplace(files.folder(), files.map(), nullptr, report_to_archive(files));
           backfill_.emplace(files, *backfill_entries_, backfill_jobs_, retention, 0, nullptr);
         }
         backfill_->make(index);

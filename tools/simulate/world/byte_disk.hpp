@@ -94,6 +94,8 @@ class ByteDisk {
   // Of a stopped one: changes bytes that were durable, and are known to have been by what is behind them. False: there
   // are none.
   bool flip_bytes();
+  // Changes a bit of some entry before this position of a stopped node's log. Returns false if there is none.
+  bool damage_entry_before(std::uint64_t position) { return flip_in_an_entry(files_->written(), position); }
   void misdirect_next_write();
   bool break_base();  // from now on its checkpoint cannot be read; false: the log has no base on the disk
   // Once, as Linux tells it: after that the process reads what was never written down, as does the next one, until the power
