@@ -3,6 +3,7 @@
 BELLWETHER_SEED chooses the damage, and BELLWETHER_DAMAGES says how often each kind of file gets some."""
 import contextlib
 import http.client
+import json
 import os
 import pathlib
 import random
@@ -175,8 +176,16 @@ class Rebuild(BackupTest):
         for node, number in zip(nodes, (10, 20, 15)):
             node.kill()
             zero_sector(segment := files(node, "segment")[0], segment.read_bytes().index(b"order %d " % number))
-            shown = subprocess.run([self.cluster.program("bellwetherctl"), "inspect", node.data], capture_output=True)
-            kept.append(int(re.findall(rb"as of entry (\d+)", shown.stdout)[0]))
+            inspect = [self.cluster.program("bellwetherctl"), "inspect", node.data]
+            shown = subprocess.run(inspect, capture_output=True)
+            [(entry, election_round)] = re.findall(rb"as of entry (\d+) of election round (\d+)", shown.stdout)
+            kept.append(int(entry))
+            for flags in (["--json"], ["--json", "--verify"]):
+                shown = subprocess.run([*inspect, *flags], capture_output=True)
+                recovery = json.loads(shown.stdout)["recovery"]
+                self.assertEqual((1, int(entry), int(election_round), {}),
+                                 (shown.returncode, recovery["entry"], recovery["round"], recovery["missing"]))
+                self.assertGreater(recovery["last_seen"], recovery["entry"])
         self.assertLess(max(kept[0], kept[2]), kept[1])
         self.assertIn("it loses all later writes", self.recover(best := nodes[1]).stdout)
         # This is the directory after an interruption before the last step.

@@ -73,6 +73,14 @@ std::string what_is_left(const Options& options) {
   return plan ? what_a_rebuild_keeps(*plan) : plan.error().what + "\n";
 }
 
+int print_json(const Options& options, const storage::Inspection& found,
+               const storage::Verification* verified) {
+  if (verified != nullptr ? verified->problems.empty() : found.problem.empty())
+    return written(json_of_inspection(found, verified, nullptr), 0);
+  const auto plan = plan_with_progress(options.directory);
+  return written(json_of_inspection(found, verified, &plan), 1);
+}
+
 int verify(const Options& options, storage::Folder& folder, const storage::Inspection& found) {
   auto verified = storage::verify_log(folder, found, [&](const storage::SegmentHeader& segment) {
     if (!options.json && stdout_has_colour()) {
@@ -82,8 +90,7 @@ int verify(const Options& options, storage::Folder& folder, const storage::Inspe
   });
   for (std::string& problem : storage::verify_names(options.directory))
     verified.problems.push_back(std::move(problem));
-  const int status = verified.problems.empty() ? 0 : 1;
-  if (options.json) return written(json_of_inspection(found, &verified), status);
+  if (options.json) return print_json(options, found, &verified);
   std::string text = show_inspection(found);
   for (const std::string& repaired : verified.repaired) text += "repaired: " + repaired + "\n";
   for (const std::string& problem : verified.problems) text += "problem: " + problem + "\n";
@@ -93,7 +100,7 @@ int verify(const Options& options, storage::Folder& folder, const storage::Inspe
                 : "verified: every entry can be read, damaged ones from their repair files\n";
   else
     text += what_is_left(options);
-  return written(text, status);
+  return written(text, verified.problems.empty() ? 0 : 1);
 }
 
 }  // namespace
@@ -106,7 +113,7 @@ int run_inspect(const Options& options) {
   const storage::Inspection found = storage::inspect_log(folder);
   if (!options.dump.empty()) return dump(options, folder, found);
   if (options.verify) return verify(options, folder, found);
-  if (options.json) return written(json_of_inspection(found, nullptr), found.problem.empty() ? 0 : 1);
+  if (options.json) return print_json(options, found, nullptr);
   if (const int status =
           written(show_inspection(found) + (found.problem.empty() ? "" : what_is_left(options)), 0);
       status != 0)

@@ -6,6 +6,8 @@
 #include <nlohmann/json.hpp>
 #include <optional>
 
+#include "protocol/plain_json.hpp"
+
 namespace bellwether::ctl {
 namespace {
 
@@ -152,6 +154,16 @@ ordered_json archive_json(const storage::Manifest& archive) {
   return {{"end_entry", archive.end + 1}, {"cleaned_at", archive.cleaned_at}, {"files", files}};
 }
 
+ordered_json recovery_json(const Result<backup::RebuildPlan>& plan) {
+  if (!plan) return {{"problem", plan.error().what}};
+  const backup::DamagedLog& log = *plan->log;
+  ordered_json json = {{"entry", log.end().index}, {"round", log.end().ballot.round}};
+  if (log.end_ms() > 0) json["time"] = rfc3339(log.end_ms());
+  json["last_seen"] = log.last_seen();
+  json["missing"] = plan->missing;
+  return json;
+}
+
 void add_state(ordered_json& json, const storage::LogReading& reading, Offset first_offset) {
   const replication::StableState& state = reading.state;
   json["promised"] = json_of(state.promised());
@@ -197,7 +209,8 @@ std::string show_inspection(const storage::Inspection& found) {
   return text;
 }
 
-std::string json_of_inspection(const storage::Inspection& found, const storage::Verification* verified) {
+std::string json_of_inspection(const storage::Inspection& found, const storage::Verification* verified,
+                               const Result<backup::RebuildPlan>* rebuild) {
   ordered_json json;
   json["segments"] = segments_json(found);
   if (storage::are_copies(found.segments)) json["copy"] = true;
@@ -216,6 +229,7 @@ std::string json_of_inspection(const storage::Inspection& found, const storage::
     json["problems"] = verified->problems;
     json["repaired"] = verified->repaired;
   }
+  if (rebuild != nullptr) json["recovery"] = recovery_json(*rebuild);
   return json.dump() + "\n";
 }
 

@@ -5,13 +5,15 @@
 #include <string>
 #include <vector>
 
+#include "backup/rebuild.hpp"
 #include "storage/recovery/inspection.hpp"
 
 namespace bellwether::ctl {
 
 std::string show_inspection(const storage::Inspection& found);
 
-// `verified`: null: nothing was.
-std::string json_of_inspection(const storage::Inspection& found, const storage::Verification* verified);
+// `verified` is null unless the log was verified, and `rebuild` is null unless it is damaged.
+std::string json_of_inspection(const storage::Inspection& found, const storage::Verification* verified,
+                               const Result<backup::RebuildPlan>* rebuild);
 
 }  // namespace bellwether::ctl
