@@ -33,6 +33,9 @@ class PowerCut(ClusterTest):
         self.cluster.wait_until_whole(3)
 
     def cut_the_power_of_all(self):
+        # Two nodes can acknowledge a round's batches while the third one is still being loaded.
+        for node in self.cluster.nodes:
+            power.wait_for_library(node)
         for node in self.cluster.nodes:
             node.signal(signal.SIGUSR2)
         for node in self.cluster.nodes:
