@@ -76,7 +76,9 @@ class Locks(ClusterTest):
     def sessions_in_log(self):
         """The session that wrote, each time that it was another one than before; and all messages."""
         node = next(node for node in self.cluster.nodes if node.is_running())
-        lines = curl(node, "/v1/messages").body.decode().splitlines()
+        # A node that has just started responds with 503 until it has joined again.
+        reply = until(lambda: (read := curl(node, "/v1/messages")).status == 200 and read, f"{node.name} serves reads")
+        lines = reply.body.decode().splitlines()
         messages = [json.loads(line)["message"].split() for line in lines]
         turns = [session for at, (session, _) in enumerate(messages) if at == 0 or messages[at - 1][0] != session]
         return turns, messages
