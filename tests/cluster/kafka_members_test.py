@@ -97,6 +97,16 @@ class KafkaMembers(WithClients):
         until(lambda: len(client.describe()["parts"][0]["in_sync"]) == 3, "all members are in sync")
         self.assertEqual(3, len(self.brokers(client)))
 
+    def test_the_version_of_kafkajs_gets_the_next_leader_without_the_dead_one(self) -> None:
+        """kafkajs kept dialling the dead node, and managed about one transaction per second for five minutes."""
+        self.cluster.start(3)
+        self.cluster.wait_until_whole(3).kill()
+        leader = self.cluster.wait_until_serving()
+        for node in self.cluster.running():
+            response = self.connect(node).ask(METADATA, 6, topics=[])
+            self.assertEqual((leader.id, [live.id for live in self.cluster.running()]),
+                             (response["controller"], [broker["id"] for broker in response["brokers"]]))
+
     def test_clients_outside_are_told_the_second_address_of_each_member(self) -> None:
         first = self.cluster.add_node("--advertise-outside", "gate:9001")
         second = self.cluster.add_node("--advertise-outside", "gate:9002", "--inside", "127.0.0.0/8")

@@ -161,9 +161,21 @@ class Metadata : public std::enable_shared_from_this<Metadata> {
     count_down();
   }
 
+  // kafkajs sends each FindCoordinator to a random broker, and keeps a dead one for five minutes. After a failover its
+  // transactions would wait for one failed dial after another, so it is told of no offline broker.
+  ClusterView brokers_and_replicas() const {
+    constexpr int version_of_kafkajs = 6;
+    ClusterView view = view_of(*context_);
+    if (context_->version().number != version_of_kafkajs || view.leader.node_id == no_broker) return view;
+    std::erase_if(view.brokers, [&offline = view.replicas.offline_replicas](const Broker& broker) {
+      return std::ranges::count(offline, broker.node_id) > 0;
+    });
+    return view;
+  }
+
   void count_down() {
     if (--awaited_ > 0) return;
-    MetadataResponse response{view_of(*context_), {}};
+    MetadataResponse response{brokers_and_replicas(), {}};
     context_->client().knows_brokers = true;
     if (request_.include_cluster_authorized_operations)
       response.cluster_authorized_operations = operations::on_cluster(context_->grant());
