@@ -216,6 +216,7 @@ class PatroniExample(unittest.TestCase):
             shutil.copy(programs() / program, self.home)
         subprocess.run(["chown", "-R", f"{postgres.USER}:{postgres.USER}", self.home], check=True)
         self.output = self.home / "output"
+        self.rounds = 0
         command = ["unshare", "--net", *postgres.namespaces()[1:], "sh", "-c",
                    f"ip link set lo up; exec 3<&0; {postgres.AS_ROOT} bash <&3 & wait"]
         with open(self.output, "wb") as output:
@@ -233,8 +234,14 @@ class PatroniExample(unittest.TestCase):
         """Until the output has it behind what is there now; types these lines again and again."""
         begin = self.output.stat().st_size
 
+        def has_ended():
+            return self.output.read_text().count("lines have run") == self.rounds
+
         def seen():
-            self.type(typed)
+            # On a busy machine the lines take longer than a round, and later commands would wait behind them.
+            if has_ended():
+                self.rounds += 1
+                self.type([*typed, "echo lines have run"])
             try:
                 return until(lambda: re.search(pattern, self.output.read_text()[begin:]), pattern, seconds=1)
             except AssertionError:
