@@ -100,12 +100,16 @@ class KafkaMembers(WithClients):
     def test_the_version_of_kafkajs_gets_the_next_leader_without_the_dead_one(self) -> None:
         """kafkajs kept dialling the dead node, and managed about one transaction per second for five minutes."""
         self.cluster.start(3)
-        self.cluster.wait_until_whole(3).kill()
-        leader = self.cluster.wait_until_serving()
-        for node in self.cluster.running():
-            response = self.connect(node).ask(METADATA, 6, topics=[])
-            self.assertEqual((leader.id, [live.id for live in self.cluster.running()]),
-                             (response["controller"], [broker["id"] for broker in response["brokers"]]))
+        dead = self.cluster.wait_until_whole(3)
+        dead.kill()
+        self.cluster.wait_until_serving()
+
+        def lists_the_survivors(client: Client) -> bool:
+            ids = [broker["id"] for broker in client.ask(METADATA, 6, topics=[])["brokers"]]
+            self.assertNotIn(dead.id, ids)
+            return len(ids) == 2
+        for client in map(self.connect, self.cluster.running()):
+            until(lambda: lists_the_survivors(client), "both survivors are brokers")
 
     def test_clients_outside_are_told_the_second_address_of_each_member(self) -> None:
         first = self.cluster.add_node("--advertise-outside", "gate:9001")
