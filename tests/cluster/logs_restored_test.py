@@ -13,9 +13,9 @@ from small_kafka_groups import OFFSET_FETCH
 from typing_mistakes_test import at_terminal
 
 
-def call(node: Node, method: str, path: str, body: str = "") -> list[Any]:
+def call(node: Node, method: str, path: str, body: str = "", timeout_s: float = 60) -> list[Any]:
     """Returns the lines of the answer, each of which is JSON."""
-    connection = http.client.HTTPConnection(node.address, timeout=60)
+    connection = http.client.HTTPConnection(node.address, timeout=timeout_s)
     try:
         connection.request(method, f"/v1/{path}", body)
         answer = connection.getresponse()

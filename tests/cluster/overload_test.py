@@ -88,4 +88,9 @@ class Overload(ClusterTest):
         records = with_gzip(batch([VALUE[:10_000].encode()] * 800))
         self.assertTrue(all(self.produce(records) for _ in range(100)))
         paths = [f"topics/messages/messages?from={800 * number}&limit=50&value_bytes=10" for number in range(100)] * 2
-        self.overload(lambda: sum("offset" in line for line in call(self.node, "GET", paths.pop())) == 50, len(paths))
+        # The last reader waits for 1.6 GB of decompression, which takes about a minute with the thread sanitizer.
+        timeout_s = 300 if SANITIZED else 60
+
+        def read() -> bool:
+            return sum("offset" in line for line in call(self.node, "GET", paths.pop(), timeout_s=timeout_s)) == 50
+        self.overload(read, len(paths))
