@@ -43,14 +43,12 @@ class Leftovers {
   Leftovers(const Leftovers&) = delete;
   Leftovers& operator=(const Leftovers&) = delete;
 
-  // Frees one share, and calls `on_some` again if more is left. The thread that stands in for the owner may call it, too.
+  // Frees one share, and calls `on_some` again if more is left.
   void free_some() {
-    Leftovers* const own = std::exchange(of_thread_, this);
     for (const Freeing turn(0); !parts_.empty() && freed_ < weight_at_once;) {
       const std::shared_ptr<void> part = std::move(parts_.back());
       parts_.pop_back();
     }
-    of_thread_ = own;
     is_announced_ = !parts_.empty();
     if (is_announced_) on_some_();
   }

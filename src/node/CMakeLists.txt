@@ -18,7 +18,7 @@ bellwether_layer(node
     links/address_book.cpp links/inbound.cpp links/member_file.cpp links/member_names.cpp links/peers.cpp
     links/remembered_addresses.cpp links/uplink.cpp
     engine/append_queue.cpp engine/compactor.cpp engine/durable_signal.cpp engine/engine.cpp engine/entry_attacher.cpp engine/entry_cache.cpp
-    engine/leader_line.cpp engine/leader_spans.cpp engine/repairs.cpp engine/requests.cpp engine/small_writes.cpp engine/snapshot_decoder.cpp
+    engine/leader_line.cpp engine/leader_spans.cpp engine/repairs.cpp engine/requests.cpp engine/snapshot_decoder.cpp
     engine/state_attacher.cpp engine/workers.cpp
     store/member_store.cpp store/renewals.cpp store/revocations.cpp store/store_reads.cpp store/store_relay.cpp store/watches.cpp
     reading/backup_session.cpp reading/read_index.cpp reading/printer.cpp reading/reading.cpp

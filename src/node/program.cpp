@@ -326,8 +326,6 @@ void Program::on_durable(RecordNumber upto) {
 storage::LogStore::Events Program::disk_events() {
   storage::LogStore::Events events;
   events.on_durable = [this](RecordNumber upto) { durable_.tell(upto); };
-  events.on_kept = [this] { small_writes_.ask(); };
-  events.on_held_up = [this] { small_writes_.stand_in(); };
   events.on_failure = [](const Error& error) {  // S5: nothing more is sent, so nothing is tidied up either
     const bool is_full = storage::is_no_room(error.code);
     log::fatal((is_full ? "the disk is full, this node stops at once: "
@@ -479,7 +477,6 @@ void Program::start_node(const Findings& findings) {
     log::warn(text);
   if (!options_.data_directory_is_given) places_.note(data_.directory().path());
   if (const auto text = in_words(copies_of(data_.directory().path())); !text.empty()) log::info(text);
-  small_writes_.of(*opened.store);
   file_watch_.emplace(data_.directory(), *opened.store);
   if (logins_) logins_->keep_keys_in(data_.directory().path());
   Node::Events events;

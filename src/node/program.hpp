@@ -15,7 +15,6 @@
 
 #include "node/access_files.hpp"
 #include "node/engine/durable_signal.hpp"
-#include "node/engine/small_writes.hpp"
 #include "node/file_watch.hpp"
 #include "node/joining/data_places.hpp"
 #include "node/joining/inquiry.hpp"
@@ -124,7 +123,6 @@ class Program {
   Metrics metrics_;  // the log's threads count in it
   StepMeter steps_;
   DurableSignal durable_{io_, [this](RecordNumber upto) { on_durable(upto); }};
-  SmallWrites small_writes_{io_, steps_, [this](RecordNumber upto) { on_durable(upto); }};
   OwnData data_;
   std::optional<FileWatch> file_watch_;
   Reception reception_{metrics_};

@@ -4,9 +4,7 @@
 // Source:  group commit after Gawlick and Kinkade (1985).
 // Errors:  a failed write or sync is final (S5): on_failure is called once and nothing is reported durable
 //          after it.
-// Threads: called by one thread at a time, the I/O thread; while that is within write_kept(), by who stands in for it
-//          (Events::on_held_up). The callbacks of `Events` run on the store's own threads, or within write_kept(),
-//          unless they say otherwise: post them.
+// Threads: called by the I/O thread. The callbacks of `Events` run on the store's own threads, so post them.
 #pragma once
 
 #include <chrono>
@@ -108,17 +106,11 @@ class LogStore {
   struct Events {
     std::function<void(RecordNumber upto)> on_durable;  // everything up to that record is on the disk
     std::function<void(Error)> on_failure;              // the disk is not to be trusted any more
-    std::function<void(std::chrono::nanoseconds took)> on_sync;  // that went well; on the thread that wrote
+    std::function<void(std::chrono::nanoseconds took)> on_sync;  // that went well; on the disk thread
     std::function<void(Error)> on_side_failure;  // of a file that the log does without for now
     // The next segment could not be made, and so many bytes are left for messages. It is tried again all the time.
     std::function<void(Error, std::uint64_t bytes_left)> on_room_missing;
     std::function<void()> on_room;  // it could be made after all
-    // What was just handed over is small, the log is at rest, and its thread awake: it is left to the calling thread, within
-    // write(). Call write_kept() soon, from outside of the store, or pass_on(). Without this callback nothing is left.
-    std::function<void()> on_kept;
-    // On the disk thread: write_kept() is held up by the disk since some milliseconds. It may stay away until write_kept()
-    // has returned: what is handed over meanwhile is not written before that.
-    std::function<void()> on_held_up;
     // Met by a read, which fails with LogError::damaged; on the reader thread. Each read that meets it tells it.
     std::function<void(const Damage&)> on_damage;
   };
@@ -143,10 +135,6 @@ class LogStore {
   virtual ~LogStore() = default;
 
   virtual void write(std::vector<replication::NumberedRecord> records) = 0;  // never blocks
-  // What on_kept() spoke of, if nothing has come since that is worth the disk thread. It blocks for as long as the disk
-  // takes. Up to which record all is durable now, if it has synced: on_durable() does not tell it.
-  virtual std::optional<RecordNumber> write_kept() = 0;
-  virtual void pass_on() = 0;                      // the disk thread is to do it after all
   virtual std::size_t unsynced_bytes() const = 0;  // handed over and waiting for a sync; decided hints don't
 
   // Of the disk, after what was handed over and so many bytes of records more.

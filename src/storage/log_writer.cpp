@@ -12,11 +12,6 @@ bool is_hint(const replication::Record& record) {
   return std::holds_alternative<replication::DecidedRecord>(record);
 }
 
-bool is_base(const replication::Record& record) {
-  return std::holds_alternative<replication::CompactRecord>(record) ||
-         std::holds_alternative<replication::InstallRecord>(record);
-}
-
 LogWriter::LogWriter(SegmentSupply& supply, LogMap& map, RoomGauge& gauge, LogEnd end, Events events)
     : supply_(supply),
       map_(map),

@@ -32,7 +32,6 @@ struct LogEnd {
 };
 
 bool is_hint(const replication::Record& record);  // it asks for no sync
-bool is_base(const replication::Record& record);  // a checkpoint is made durable before it
 
 class LogWriter {
  public:

@@ -26,8 +26,6 @@ class SegmentedLog final : public LogStore {
   ~SegmentedLog() override { close(); }
 
   void write(std::vector<replication::NumberedRecord> records) override;
-  std::optional<RecordNumber> write_kept() override { return writer_.write_kept(); }
-  void pass_on() override { writer_.pass_on(); }
   std::size_t unsynced_bytes() const override { return writer_.unsynced_bytes(); }
   replication::Room room(std::uint64_t more) const override { return files_.gauge().room(more); }
   bool fits(std::uint64_t more) const override { return files_.gauge().fits(more); }

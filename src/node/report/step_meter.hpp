@@ -4,7 +4,7 @@
 // Units:   the thread's time on a processor, exact to `resolution`. Sleep and waiting for the disk do not count.
 // Cost:    one look at the steady clock for each step and each name. The thread's CPU clock costs a system call, so it is read
 //          at most once within `resolution`.
-// Threads: the I/O thread, or the thread that stands in for it.
+// Threads: the I/O thread.
 #pragma once
 
 #include <chrono>

@@ -9,7 +9,7 @@ bellwether_test(node_test
     links/in_sync_test.cpp links/own_sync_test.cpp links/remembered_addresses_test.cpp
     links/uplink_load_test.cpp links/uplink_share_test.cpp
     engine/durable_signal_test.cpp engine/engine_test.cpp engine/entry_attacher_test.cpp engine/entry_cache_test.cpp
-    engine/pace_test.cpp engine/repairs_test.cpp engine/requests_test.cpp engine/small_writes_test.cpp
+    engine/pace_test.cpp engine/repairs_test.cpp engine/requests_test.cpp
     engine/append_queue_test.cpp engine/leader_spans_test.cpp engine/state_attacher_test.cpp
     reading/printer_test.cpp reading/read_laps_test.cpp reading/read_session_test.cpp reading/tails_test.cpp
     reading/committed_reads_test.cpp reading/partition_reads_test.cpp reading/read_budget_test.cpp

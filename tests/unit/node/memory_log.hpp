@@ -26,8 +26,6 @@ class MemoryLog : public storage::LogStore {
     }
   }
   void append(const EntryPtr& entry) { entries.push_back(entry); }
-  std::optional<RecordNumber> write_kept() override { return {}; }
-  void pass_on() override {}
   std::size_t unsynced_bytes() const override { return 0; }
   replication::Room room(std::uint64_t) const override { return room_left; }
   bool fits(std::uint64_t) const override { return is_sure; }

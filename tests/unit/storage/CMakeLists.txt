@@ -17,7 +17,6 @@ bellwether_test(storage_test
     batch_picker_test.cpp
     index_file_test.cpp
     inspection_test.cpp
-    kept_writes_test.cpp
     log_crash_test.cpp
     log_format_test.cpp
     log_store_test.cpp

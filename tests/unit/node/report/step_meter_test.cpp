@@ -106,7 +106,7 @@ TEST_F(StepMeterTest, AScrapeForgetsTheRecentStepsAlone) {
   EXPECT_NEAR(longest("lists"), 0.004, 1e-6);
 }
 
-TEST_F(StepMeterTest, AnotherThreadBeginsAtItsOwnClock) {
+TEST_F(StepMeterTest, TheTimeBeforeTheEventLoopDoesNotCount) {
   wait(milliseconds(500));
   cpu += milliseconds(70'000);
   meter.begin_on_this_thread();
