@@ -51,7 +51,7 @@ class ArchiveWait {
   void end_round() {
     if (!held_) return;
     const NodeId sender = core_.decoding->from;
-    if (core_.receiving_from.contains(sender)) return;
+    if (core_.peer(sender).is_sending) return;
     const bool is_gone = sender != core_.promised.id && !core_.bully.round().shows_life(sender);
     silent_rounds_ = is_gone ? silent_rounds_ + 1 : 0;
     if (++idle_rounds_ <= idle_rounds_max && silent_rounds_ <= silent_rounds_max) return;

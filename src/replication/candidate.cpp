@@ -74,7 +74,7 @@ Candidate::Outcome Candidate::end_round() {
 // pile up faster than the link drains them, and the election would never end.
 void Candidate::watch_pull() {
   BELLWETHER_ASSERT(promises_.contains(*pulls_from_));
-  if (core_.receiving_from.contains(*pulls_from_)) {
+  if (core_.peer(*pulls_from_).is_sending) {
     rounds_pulling_ = 0;
   } else if (++rounds_pulling_ <= pull_rounds_max) {
     probe();
@@ -240,7 +240,7 @@ void Candidate::send_prepares() {
   for (const NodeId voter : core_.possible_voters()) {
     if (voter == core_.options.self || promises_.contains(voter) || !can_adopt_from(voter)) continue;
     // The message that is arriving may be the promise, to which an older release attaches a whole chunk.
-    if (!prepared_.insert(voter).second && core_.receiving_from.contains(voter)) continue;
+    if (!prepared_.insert(voter).second && core_.peer(voter).is_sending) continue;
     core_.send(voter, Prepare{.ballot = core_.promised,
                               .last_ballot = core_.log.last_ballot(),
                               .last = core_.log.last(),

@@ -39,9 +39,7 @@ class Candidate {
   Outcome end_round();
 
   // A round in which part of a message has arrived counts as progress (M5).
-  void count_round() {
-    rounds_without_progress_ = core_.receiving_from.empty() ? rounds_without_progress_ + 1 : 1;
-  }
+  void count_round() { rounds_without_progress_ = core_.is_receiving() ? 1 : rounds_without_progress_ + 1; }
   bool is_tired() const { return rounds_without_progress_ > prepare_rounds_max; }
   const Promises& promises() const { return promises_; }
 

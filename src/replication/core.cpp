@@ -5,17 +5,6 @@
 #include <string>
 
 namespace bellwether::replication {
-namespace {
-
-void note(std::set<NodeId>& members, NodeId id, bool is_one) {
-  if (is_one) {
-    members.insert(id);
-  } else {
-    members.erase(id);
-  }
-}
-
-}  // namespace
 
 Core::Core(Options chosen, const StableState& stable, Ticks start)
     : options(std::move(chosen)),
@@ -31,9 +20,14 @@ Core::Core(Options chosen, const StableState& stable, Ticks start)
   bully.on_time(now);
 }
 
-bool Core::answered_last_round(NodeId member) const {
-  const auto silent = silent_rounds.find(member);
-  return silent != silent_rounds.end() && silent->second == 0;
+const PeerFacts& Core::peer(NodeId member) const {
+  static constexpr PeerFacts unknown;
+  const auto found = peers.find(member);
+  return found == peers.end() ? unknown : found->second;
+}
+
+bool Core::is_receiving() const {
+  return std::ranges::any_of(peers, [](const auto& known) { return known.second.is_sending; });
 }
 
 std::vector<NodeId> Core::answering_voters() const {
@@ -77,35 +71,40 @@ bool Core::is_round_too_short() const {
 
 bool Core::reaches_majority(NodeId member) const {
   const auto reply = bully.replies().find(member);
-  return reply == bully.replies().end() ? !without_majority.contains(member) : reply->second.quorum_connected;
+  return reply == bully.replies().end() ? peer(member).reaches_majority : reply->second.quorum_connected;
 }
 
 void Core::count_silence() {
-  std::erase_if(silent_rounds, [this](const auto& item) { return !config().has(item.first); });
-  std::erase_if(without_room, [this](NodeId id) { return !config().has(id); });
-  std::erase_if(without_kept_space, [this](NodeId id) { return !config().has(id); });
-  std::erase_if(without_majority, [this](NodeId id) { return !config().has(id); });
+  // The links report on nodes that the configuration does not list yet, and do not repeat those reports.
+  for (auto& [id, facts] : peers) {
+    if (config().has(id)) continue;
+    const PeerFacts former = std::exchange(facts, {});
+    facts.is_link_stuck = former.is_link_stuck;
+    facts.is_sending = former.is_sending;
+  }
+  std::erase_if(peers, [this](const auto& known) {
+    return !config().has(known.first) && !known.second.is_link_stuck && !known.second.is_sending;
+  });
   for (const auto& [id, member] : config().all()) {
     if (id == options.self) continue;
-    std::uint64_t& silent = silent_rounds[id];
-    silent = bully.round().shows_life(id) ? 0 : silent + round_heartbeats;
+    PeerFacts& facts = peers[id];
+    facts.silent_heartbeats =
+        bully.round().shows_life(id) ? 0 : facts.silent_heartbeats.value_or(0) + round_heartbeats;
     if (!bully.has_answered(id)) continue;
     const auto& reply = bully.replies().at(id);
-    note(without_room, id, !reply.room);
-    note(without_kept_space, id, !reply.room && !reply.has_kept_space);
-    note(without_majority, id, !reply.quorum_connected);
+    facts.room = reply.room ? Room::enough : reply.has_kept_space ? Room::kept : Room::low;
+    facts.reaches_majority = reply.quorum_connected;
   }
-  replacements.end_round(config(), silent_rounds);
+  replacements.end_round(config(), peers);
 }
 
 // A node that hears no majority cannot tell who has failed (H4).
 void Core::count_failures() {
-  std::erase_if(stability, [this](const auto& item) { return !config().has(item.first); });
   const bool hears_majority = answering_voters().size() >= config().majority();
-  for (const auto& [id, silent] : silent_rounds) {
-    if (bully.has_answered(id)) stability[id].on_healthy(round_heartbeats);
-    if (silent < Stability::failure_heartbeats_min) continue;
-    hears_majority ? stability[id].on_failure() : stability[id].excuse_outage();
+  for (auto& [id, facts] : peers) {
+    if (bully.has_answered(id)) facts.stability.on_healthy(round_heartbeats);
+    if (facts.silent_heartbeats.value_or(0) < Stability::failure_heartbeats_min) continue;
+    hears_majority ? facts.stability.on_failure() : facts.stability.excuse_outage();
   }
 }
 

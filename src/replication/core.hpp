@@ -21,10 +21,10 @@
 #include "replication/member_levels.hpp"
 #include "replication/options.hpp"
 #include "replication/output.hpp"
+#include "replication/peer_facts.hpp"
 #include "replication/replacements.hpp"
 #include "replication/room.hpp"
 #include "replication/snapshot_assembly.hpp"
-#include "replication/stability.hpp"
 #include "replication/waiters.hpp"
 
 namespace bellwether::replication {
@@ -54,20 +54,9 @@ struct Core {
   Waiters waiters;
   // The running round has lasted so many heartbeats, the running one included.
   std::uint64_t round_heartbeats = 1;
-  // For so many heartbeats each other member has been silent. Only whole rounds count.
-  std::map<NodeId, std::uint64_t> silent_rounds;
-  std::map<NodeId, Stability> stability;
-  // The bytes that this node sends to these members do not arrive at the moment (E21).
-  std::set<NodeId> stuck_links;
+  std::map<NodeId, PeerFacts> peers;
   Replacements replacements{options.self, is_voter()};
-  // Parts of a large message have arrived from these members in the running round (M5).
-  std::set<NodeId> receiving_from;
-  std::set<NodeId> without_room;        // other members, as they said last
-  std::set<NodeId> without_kept_space;  // a subset of them
-  std::set<NodeId> without_majority;    // likewise: they did not hear one
   MemberLevels levels;
-  // The disks of these members will soon be full of messages. This node may be among them.
-  std::set<NodeId> with_scarce_space;
   // What the runtime decodes at the moment. Nothing else is fetched meanwhile, which bounds the memory. The ballot is the one
   // under which the last byte came.
   struct Decoding {
@@ -86,8 +75,11 @@ struct Core {
   bool is_voter() const { return config().is_voter(options.self); }
   // Returns the voters, and also those before the last change of the members while that change is not decided.
   std::vector<NodeId> possible_voters() const;
+  // Returns the default facts for a member of which nothing is known.
+  const PeerFacts& peer(NodeId member) const;
+  bool is_receiving() const;
   // Of other members. A round that has just begun has no answers yet.
-  bool answered_last_round(NodeId member) const;
+  bool answered_last_round(NodeId member) const { return peer(member).silent_heartbeats == 0U; }
   std::vector<NodeId> answering_voters() const;  // in the last whole round, this node included
   bool answers(NodeId member) const { return bully.has_answered(member) || answered_last_round(member); }
   std::set<NodeId> heartbeat_targets() const;

@@ -54,16 +54,32 @@ void HandOver::step_down() {
 
 // ---- who should lead next
 
-// H1. A voter that reaches no majority could not be elected: a leader that alone reaches one would soon lead again.
-NodeId HandOver::best_successor() const {
-  const auto rank = [this](NodeId id) {
-    return std::tuple(replicator_.match(id), !core_.without_room.contains(id),
+// Returns true if the voter has the least that a successor needs for this reason (H3). One that reaches no majority
+// could not be elected, so a leader that alone reaches one would soon lead again (H1).
+bool HandOver::qualifies(NodeId voter, Reason reason) const {
+  if (voter == core_.options.self || !core_.answers(voter) || !core_.reaches_majority(voter)) return false;
+  if (reason == Reason::stop_or_slow_disk) return true;
+  const PeerFacts& facts = core_.peer(voter);
+  const bool has_space = facts.room <= (core_.has_kept_space() ? Room::enough : Room::kept);
+  if (!core_.bully.has_answered(voter) || !has_space || !replicator_.has_caught_up(voter)) return false;
+  if (reason == Reason::full_disk) return true;
+  return rounds_preferred_.contains(voter) && rounds_preferred_.at(voter) >= preferred_rounds_min &&
+         facts.stability.is_stable();
+}
+
+// Returns the first voter in the ranking of H3 that qualifies, or `nobody`.
+NodeId HandOver::best_successor(Reason reason) const {
+  const auto rank = [&](NodeId id) {
+    const PeerFacts& facts = core_.peer(id);
+    // The longest log is that of a near member, so a restart does not move the leadership to a distant one.
+    const Index stored = reason == Reason::stop_or_slow_disk ? replicator_.match(id) : 0;
+    return std::tuple(replicator_.has_nearly_caught_up(id), facts.room == Room::enough,
+                      facts.room == Room::kept, facts.stability.is_stable(), stored,
                       core_.config().find(id)->priority, id);
   };
   NodeId best = nobody;
   for (const NodeId voter : core_.config().voters()) {
-    if (voter == core_.options.self || !core_.answers(voter) || !core_.reaches_majority(voter)) continue;
-    if (best == nobody || rank(voter) > rank(best)) best = voter;
+    if (qualifies(voter, reason) && (best == nobody || rank(voter) > rank(best))) best = voter;
   }
   return best;
 }
@@ -86,7 +102,7 @@ NodeId HandOver::successor_for_disk() {
   if (rounds_without_disk_ < stalled_after_rounds && !lags_behind_other_disks()) return nobody;
   if (rounds_to_lead_without_disk_ > 0 || is_under_way()) return nobody;
   rounds_to_lead_without_disk_ = stalled_after_rounds;
-  const NodeId successor = best_successor();
+  const NodeId successor = best_successor(Reason::stop_or_slow_disk);
   if (successor != nobody) {
     core_.notice("this node's disk does not keep up with those of the others: " + name_of(successor) +
                  " takes over the leadership");
@@ -119,47 +135,34 @@ NodeId HandOver::successor_for_room() {
   if (rounds_to_lead_without_room_ > 0) --rounds_to_lead_without_room_;
   if (core_.has_room()) return nobody;
   // A change of leader holds up the locks, and is in vain unless a majority can take messages.
-  const auto takes_messages = [this](NodeId voter) { return could_lead_now(voter); };
+  const auto takes_messages = [this](NodeId voter) { return qualifies(voter, Reason::full_disk); };
   if (core_.has_kept_space() && std::cmp_less(std::ranges::count_if(core_.config().voters(), takes_messages),
                                               core_.config().majority()))
     return nobody;
-  const bool is_in_vain = (core_.has_kept_space() ? core_.without_room : core_.without_kept_space)
-                              .contains(target_);  // the target is full, too
+  // The change is in vain if its target has become full, too.
+  const bool is_in_vain = core_.peer(target_).room > (core_.has_kept_space() ? Room::enough : Room::kept);
   if (!is_in_vain && (is_under_way() || rounds_to_lead_without_room_ > 0)) return nobody;
-  const NodeId successor = preferred_successor();
+  const NodeId successor = best_successor(Reason::full_disk);
   if (successor != nobody) rounds_to_lead_without_room_ = stalled_after_rounds;
   return successor;
-}
-
-// Returns the voter of the highest priority among those that could lead now, or `nobody`.
-NodeId HandOver::preferred_successor() const {
-  const auto rank = [this](NodeId id) { return std::tuple(core_.config().find(id)->priority, id); };
-  NodeId best = nobody;
-  for (const NodeId voter : core_.config().voters()) {
-    if (could_lead_now(voter) && (best == nobody || rank(voter) > rank(best))) best = voter;
-  }
-  return best;
-}
-
-// Returns true if the voter has said in this round that it reaches a majority and has room, and has what was decided
-// when the round began.
-bool HandOver::could_lead_now(NodeId voter) const {
-  const auto reply = core_.bully.replies().find(voter);
-  if (voter == core_.options.self || reply == core_.bully.replies().end()) return false;
-  const bool has_room = reply->second.room || (reply->second.has_kept_space && !core_.has_kept_space());
-  return reply->second.quorum_connected && has_room && replicator_.has_caught_up(voter);
 }
 
 // A new connection works until its first large packet, so a few good rounds must not end the count. The leader stays
 // if the others are no majority without it, because its successor would need the same links. Unstable voters do not
 // count, or the leadership would keep rotating in a network that is bad for all.
 bool HandOver::count_blocked_round() {
+  // If the last leader has failed although it is alive, the whole network may be bad. Its successor stays while it commits.
+  if (core_.peer(predecessor_).stability.has_failed() && core_.answers(predecessor_) &&
+      core_.log.decided() > replicator_.decided_at_round()) {
+    blockage_ = 0;
+    return false;
+  }
   std::size_t electors = 0;
   std::size_t reached = 1;
   for (const NodeId voter : core_.config().voters()) {
     if (voter == core_.options.self || !core_.answers(voter)) continue;
-    if (core_.reaches_majority(voter) && core_.stability[voter].is_stable()) ++electors;
-    if (!core_.stuck_links.contains(voter)) ++reached;
+    if (core_.reaches_majority(voter) && core_.peer(voter).stability.is_stable()) ++electors;
+    if (!core_.peer(voter).is_link_stuck) ++reached;
   }
   const std::size_t majority = core_.config().majority();
   if (reached < majority && electors >= majority && core_.log.decided() < core_.log.last()) {
@@ -176,15 +179,14 @@ NodeId HandOver::successor_for_priority() {
   for (const NodeId voter : core_.config().voters()) {
     const auto reply = core_.bully.replies().find(voter);
     if (reply == core_.bully.replies().end()) continue;  // a silent round does not count
-    if (reply->second.priority <= core_.options.priority || !could_lead_now(voter)) {
-      rounds_preferred_.erase(voter);
-    } else if (++rounds_preferred_[voter] >= preferred_rounds_min && core_.stability[voter].is_stable()) {
-      // If this change fails, the leader leads for a while before it tries again.
-      rounds_preferred_.erase(voter);
-      return voter;
-    }
+    const bool is_preferred =
+        reply->second.priority > core_.options.priority && qualifies(voter, Reason::full_disk);
+    rounds_preferred_[voter] = is_preferred ? rounds_preferred_[voter] + 1 : 0;
   }
-  return nobody;
+  const NodeId successor = best_successor(Reason::priority);
+  // If this change fails, the leader leads for a while before it tries again.
+  rounds_preferred_.erase(successor);
+  return successor;
 }
 
 }  // namespace bellwether::replication

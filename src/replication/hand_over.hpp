@@ -19,7 +19,7 @@ class HandOver {
  public:
   // `start` is the first entry of the leader's own ballot. `core` and `replicator` outlive this.
   HandOver(Core& core, const Replicator& replicator, Index start)
-      : core_(core), replicator_(replicator), start_(start) {}
+      : core_(core), replicator_(replicator), start_(start), predecessor_(core.log.last_ballot().id) {}
 
   // ---- the change that is under way
   bool is_under_way() const { return target_ != nobody; }
@@ -37,8 +37,8 @@ class HandOver {
   void step_down();
 
   // ---- who should lead next
-  // Returns the voter that has most of the log on its disk, of those that could be elected, or `nobody`.
-  NodeId best_successor() const;
+  // Returns `nobody` if no other voter could be elected.
+  NodeId successor_for_stop() const { return best_successor(Reason::stop_or_slow_disk); }
   // Returns in words what keeps this voter from leading; empty if nothing does.
   std::string obstacle(NodeId voter) const;
   // Each of these is called once at the end of every round, in this order. It returns who is to lead from now on for
@@ -50,16 +50,20 @@ class HandOver {
   bool count_blocked_round();
 
  private:
+  enum class Reason { stop_or_slow_disk, full_disk, priority };
+
   void give_up();
   void refuse_waiters();
   void count_rounds_without_disk();
   bool lags_behind_other_disks() const;
-  bool could_lead_now(NodeId voter) const;
-  NodeId preferred_successor() const;
+  bool qualifies(NodeId voter, Reason reason) const;
+  NodeId best_successor(Reason reason) const;
 
   Core& core_;
   const Replicator& replicator_;
   const Index start_;
+  // This member led before the leader's own ballot.
+  const NodeId predecessor_;
 
   NodeId target_ = nobody;
   std::uint64_t rounds_ = 0;  // since begin()

@@ -125,7 +125,7 @@ class Leader {
   bool take_commands(RequestId request, const CommandGroup& group, const Bytes& commands);
   bool may_use_reserve(std::size_t bytes) const { return core_.room != Room::none && reserve_.has(bytes); }
   bool take_room_for(const EntryContent& change);
-  bool has_majority_without(const std::set<NodeId>& full) const;
+  bool has_majority_with(Room needed) const;
   bool spares_kept_space() const;
   void follow_space();
   bool waits_for_cleaners() const { return core_.now < waits_for_cleaners_until_; }

@@ -79,7 +79,7 @@ void Leader::move_leader(RequestId request, NodeId member) {
 }
 
 void Leader::resign() {
-  if (!is_handing_over()) hand_over_to(hand_over_.best_successor());
+  if (!is_handing_over()) hand_over_to(hand_over_.successor_for_stop());
 }
 
 // Does nothing if there is nobody to lead next.

@@ -8,13 +8,13 @@ namespace bellwether::replication {
 
 // An entry that no majority can store would never be decided, nor would the deletion after it. A voter that is silent
 // or far behind does not count, since the full ones would have to store the entry in its place.
-bool Leader::has_majority_without(const std::set<NodeId>& full) const {
+bool Leader::has_majority_with(Room needed) const {
   const auto& voters = core_.config().voters();
-  if (full.empty() || std::ranges::none_of(voters, [&full](NodeId voter) { return full.contains(voter); }))
-    return true;
+  const auto is_full = [&](NodeId voter) { return core_.peer(voter).room > needed; };
+  if (std::ranges::none_of(voters, is_full)) return true;
   const auto can_store = [&](NodeId voter) {
     if (voter == core_.options.self) return true;
-    if (full.contains(voter) || !core_.answers(voter)) return false;
+    if (is_full(voter) || !core_.answers(voter)) return false;
     const Progress* known = progress(voter);
     if (known == nullptr || known->next > core_.log.decided()) return true;
     return known->next > core_.log.base_index() && core_.log.knows_sizes_from(known->next) &&
@@ -27,24 +27,27 @@ bool Leader::has_majority_without(const std::set<NodeId>& full) const {
 // together, so the majority could take little more, and that little would cost the cluster its fault tolerance.
 bool Leader::spares_kept_space() const {
   const auto is_worth_sparing = [this](NodeId id) {
-    return core_.config().is_voter(id) && !core_.without_kept_space.contains(id) &&
-           core_.silent_rounds.contains(id) &&
-           core_.silent_rounds.at(id) <= election::patience_heartbeats_max;
+    const PeerFacts& facts = core_.peer(id);
+    return facts.room == Room::kept && facts.silent_heartbeats &&
+           *facts.silent_heartbeats <= election::patience_heartbeats_max;
   };
   const auto has_plenty = [this](NodeId id) {
-    return !core_.with_scarce_space.contains(id) && !core_.without_room.contains(id);
+    return !core_.peer(id).has_scarce_space && core_.peer(id).room == Room::enough;
   };
-  return !core_.with_scarce_space.empty() && std::ranges::any_of(core_.without_room, is_worth_sparing) &&
-         std::cmp_less(std::ranges::count_if(core_.config().voters(), has_plenty), core_.config().majority());
+  const auto& voters = core_.config().voters();
+  return std::ranges::any_of(core_.peers, [](const auto& known) { return known.second.has_scarce_space; }) &&
+         std::ranges::any_of(voters, is_worth_sparing) &&
+         std::cmp_less(std::ranges::count_if(voters, has_plenty), core_.config().majority());
 }
 
 bool Leader::has_room_for_messages() const {
-  return core_.has_room() && has_majority_without(core_.without_room) && !spares_kept_space();
+  // Every append asks, so the usual case takes one pass and no lookup.
+  if (std::ranges::all_of(core_.peers, [](const auto& known) { return known.second.room == Room::enough; }))
+    return core_.has_room();
+  return core_.has_room() && has_majority_with(Room::enough) && !spares_kept_space();
 }
 
-bool Leader::has_kept_space() const {
-  return core_.has_kept_space() && has_majority_without(core_.without_kept_space);
-}
+bool Leader::has_kept_space() const { return core_.has_kept_space() && has_majority_with(Room::kept); }
 
 // Commands can fill the kept space faster than the cleaners free it. They then wait for a while instead of failing.
 void Leader::follow_space() {

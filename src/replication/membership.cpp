@@ -56,8 +56,7 @@ Decision Membership::join(const Join& join) const {
     const election::HeartbeatRound& round = core_.bully.round();
     const std::uint64_t patience =
         replaced_after_silent_rounds * round.heartbeats_to_wait_for(*old) + round.patience_with(*old);
-    if (core_.silent_rounds.contains(*old) && core_.silent_rounds.at(*old) < patience &&
-        join.replaces != *old) {
+    if (core_.peer(*old).silent_heartbeats.value_or(patience) < patience && join.replaces != *old) {
       return refused(ErrorCode::retry, "the address " + join.address + " is that of " + name_of(*old) +
                                            ", which answers: stop it first, or use another address");
     }
@@ -156,13 +155,13 @@ bool Membership::is_ready_to_vote(NodeId id, const state::Member& member) const 
 }
 
 std::optional<Change> Membership::eviction(NodeId member) const {
-  const auto silent = core_.silent_rounds.find(member);
+  const std::uint64_t silent = core_.peer(member).silent_heartbeats.value_or(0);
   const std::uint64_t limit = core_.options.evict_rounds;
-  if (limit == 0 || silent == core_.silent_rounds.end() || silent->second < limit) return std::nullopt;
+  if (limit == 0 || silent < limit) return std::nullopt;
   if (core_.config().is_voter(member) && !majority_answers_without(member)) return std::nullopt;
   return Change{.content = RemoveMember{.id = member},
-                .notice = name_of(member) + " is removed: it has not answered for " +
-                          std::to_string(silent->second) + " heartbeats"};
+                .notice = name_of(member) + " is removed: it has not answered for " + std::to_string(silent) +
+                          " heartbeats"};
 }
 
 // A dead voter beside its replacement raises the majority, so the cluster would survive no further failure. The entry
@@ -170,10 +169,9 @@ std::optional<Change> Membership::eviction(NodeId member) const {
 std::optional<Change> Membership::demotion(NodeId id, const state::Member& member) const {
   constexpr std::size_t remaining_voters_min = 3;
   const state::Members& config = core_.config();
-  const auto silent = core_.silent_rounds.find(id);
-  if (!member.votes || config.voters().size() <= remaining_voters_min ||
-      silent == core_.silent_rounds.end() ||
-      silent->second * core_.options.heartbeat < core_.options.demote_after)
+  const auto silent = core_.peer(id).silent_heartbeats;
+  if (!member.votes || config.voters().size() <= remaining_voters_min || !silent ||
+      *silent * core_.options.heartbeat < core_.options.demote_after)
     return std::nullopt;
   const bool blocks_newcomer = config.voters().size() >= limits::voters_max &&
                                std::ranges::any_of(config.all(), [this](const auto& other) {

@@ -79,7 +79,7 @@ void Repair::end_round() {
 // but a leader's entries look the same, so that wait has an end, too.
 std::uint64_t Repair::rounds_to_wait() const {
   const bool is_receiving =
-      std::ranges::any_of(asked_, [this](NodeId id) { return core_.receiving_from.contains(id); });
+      std::ranges::any_of(asked_, [this](NodeId id) { return core_.peer(id).is_sending; });
   return is_receiving ? core_.options.answer_within / core_.options.heartbeat : 1;
 }
 

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <map>
 
+#include "replication/peer_facts.hpp"
 #include "state/members.hpp"
 
 namespace bellwether::replication {
@@ -16,12 +17,12 @@ class Replacements {
  public:
   Replacements(NodeId self, bool is_voter) : self_(self), was_voter_(is_voter) {}
 
-  // `silence` says for how many heartbeats each other member has been silent.
-  void end_round(const state::Members& config, const std::map<NodeId, std::uint64_t>& silence) {
+  void end_round(const state::Members& config, const std::map<NodeId, PeerFacts>& peers) {
     std::erase_if(fewest_voters_, [&](const auto& known) { return !config.is_voter(known.first); });
     const std::size_t voters = config.voters().size();
-    for (const auto& [id, heartbeats] : silence) {
-      if (!config.is_voter(id)) continue;
+    for (const auto& [id, facts] : peers) {
+      if (!config.is_voter(id) || !facts.silent_heartbeats) continue;
+      const std::uint64_t heartbeats = *facts.silent_heartbeats;
       std::size_t& fewest = fewest_voters_.try_emplace(id, voters).first->second;
       fewest = heartbeats == 0 ? voters : std::min(fewest, voters);
       // A newcomer has seen only the history of the members, but it knows that its own vote is new.

@@ -46,7 +46,7 @@ void Replica::on_message(NodeId from, Message message) {
   if (!strangers.empty()) impl_->stop_if_majority_differs();
 }
 
-void Replica::on_receiving(NodeId from) { impl_->core.receiving_from.insert(from); }
+void Replica::on_receiving(NodeId from) { impl_->core.peers[from].is_sending = true; }
 
 void Replica::on_link_up(NodeId peer) {
   Impl& impl = *impl_;
@@ -83,15 +83,9 @@ void Replica::on_link_down(NodeId peer) {
   }
 }
 
-void Replica::on_link_stuck(NodeId peer, bool is_stuck) {
-  if (is_stuck) {
-    impl_->core.stuck_links.insert(peer);
-  } else {
-    impl_->core.stuck_links.erase(peer);
-  }
-}
+void Replica::on_link_stuck(NodeId peer, bool is_stuck) { impl_->core.peers[peer].is_link_stuck = is_stuck; }
 
-void Replica::on_stopped(NodeId peer) { impl_->core.stability[peer].excuse_outage(); }
+void Replica::on_stopped(NodeId peer) { impl_->core.peers[peer].stability.excuse_outage(); }
 
 void Replica::on_damaged(Index first, Index last) {
   if (impl_->takes_part() && !impl_->doubt) impl_->repair.on_damaged(first, last);
@@ -117,11 +111,7 @@ void Replica::on_durable(RecordNumber upto) {
 void Replica::on_room(Room room) { impl_->core.room = room; }
 
 void Replica::on_scarce_space(NodeId member, bool is_scarce) {
-  if (is_scarce) {
-    impl_->core.with_scarce_space.insert(member);
-  } else {
-    impl_->core.with_scarce_space.erase(member);
-  }
+  impl_->core.peers[member].has_scarce_space = is_scarce;
 }
 
 void Replica::compact(const SnapshotPtr& base) {
@@ -344,12 +334,12 @@ std::vector<NodeId> Replica::answering_peers() const {
 }
 
 PeerView Replica::peer(NodeId id) const {
-  const auto silent = impl_->core.silent_rounds.find(id);
-  PeerView view{.answered = impl_->core.answered_last_round(id),
-                .silent_rounds = silent == impl_->core.silent_rounds.end() ? 0 : silent->second,
-                .lag = std::nullopt,
-                .has_room = id == impl_->core.options.self ? impl_->core.has_room()
-                                                           : !impl_->core.without_room.contains(id)};
+  const PeerFacts& facts = impl_->core.peer(id);
+  PeerView view{
+      .answered = impl_->core.answered_last_round(id),
+      .silent_rounds = facts.silent_heartbeats.value_or(0),
+      .lag = std::nullopt,
+      .has_room = id == impl_->core.options.self ? impl_->core.has_room() : facts.room == Room::enough};
   if (const auto* trips = impl_->core.bully.round().round_trips(id); trips != nullptr && view.answered) {
     view.round_trip = trips->usual();
     view.is_too_far = trips->usual() >= election::round_heartbeats_max * impl_->core.options.heartbeat;
@@ -364,8 +354,7 @@ Backlog Replica::backlog_of(NodeId id) const {
 }
 
 std::uint64_t Replica::recent_failures_of(NodeId id) const {
-  const auto& members = impl_->core.stability;
-  return members.contains(id) ? members.at(id).recent_failures() : 0;
+  return impl_->core.peer(id).stability.recent_failures();
 }
 
 std::vector<NodeId> Replica::answering_voters() const { return impl_->core.answering_voters(); }

@@ -93,13 +93,12 @@ void Replica::Impl::end_round() {
        .has_room = core.has_room(),
        .stands_back = stands_back() || rounds_to_abstain > 0,
        .heartbeats = core.round_heartbeats,
-       .is_receiving =
-           candidate ? !core.receiving_from.empty() : core.receiving_from.contains(core.bully.leader().id)});
+       .is_receiving = candidate ? core.is_receiving() : core.peer(core.bully.leader().id).is_sending});
   judged_once = true;
-  if (raises) core.stability[core.bully.leader().id].on_failure();
+  if (raises) core.peers[core.bully.leader().id].stability.on_failure();
   if (raises) raise_ballot(core.bully.why_nobody_leads());
   do_round_duties();
-  core.receiving_from.clear();
+  for (auto& [id, facts] : core.peers) facts.is_sending = false;
   const bool lost_leader =
       was_happy && !core.bully.is_happy() && core.is_voter() && !core.bully.owns_leader();
   if (lost_leader) {  // ask again at once, and make the others look too
@@ -321,7 +320,7 @@ void Replica::Impl::on(NodeId from, const Prepare& prepare) {
   if (rounds_to_abstain > 0) return;
   RecordNumber waits_for = core.journal.written();
   if (ballot > core.promised) {
-    if (!core.bully.is_happy()) core.stability[core.promised.id].on_failure();
+    if (!core.bully.is_happy()) core.peers[core.promised.id].stability.on_failure();
     core.bully.on_promised(ballot);
     waits_for = promise(ballot);
   }

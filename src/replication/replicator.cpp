@@ -89,8 +89,10 @@ bool Replicator::keeps_up(NodeId member) const {
 
 void Replicator::on_accepted(NodeId from, const Accepted& accepted) {
   Progress& progress = progress_of(from);
-  if (accepted.is_full) core_.without_room.insert(from);
-  if (accepted.is_full && !accepted.has_kept_space) core_.without_kept_space.insert(from);
+  if (accepted.is_full) {
+    Room& room = core_.peers[from].room;
+    room = std::max(room, accepted.has_kept_space ? Room::kept : Room::low);
+  }
   if (accepted.durable_match > progress.match) measure_rate(progress, accepted);
   progress.on_echo(accepted.read);
   if (accepted.snapshot) progress.on_snapshot_held(*accepted.snapshot);
@@ -263,7 +265,7 @@ void Replicator::end_round() {
   for (const auto& [id, member] : core_.config().all()) {
     if (id == core_.options.self) continue;
     Progress& progress = progress_of(id);
-    if (core_.silent_rounds.contains(id) && core_.silent_rounds.at(id) > silent_heartbeats_max) {
+    if (core_.peer(id).silent_heartbeats.value_or(0) > silent_heartbeats_max) {
       progress.copy_rate = {};
       progress.missed = core_.log.last();
       progress.returned_at.reset();
@@ -273,7 +275,7 @@ void Replicator::end_round() {
     if (progress.match < core_.log.last()) progress.copy_rate.on_lacking(core_.now);
     const bool is_stuck = progress.match == progress.match_at_round && progress.match < core_.log.last();
     progress.match_at_round = progress.match;
-    const bool lacks_room = progress.is_full || core_.without_kept_space.contains(id);
+    const bool lacks_room = progress.is_full || core_.peer(id).room > Room::kept;
     if ((is_stuck && lacks_room) || progress.is_doubtful) {
       ask_again(id, progress);
     } else if (is_stuck) {
@@ -300,7 +302,7 @@ void Replicator::ask_again(NodeId to, Progress& progress) {
   progress.rewind();
   // A member without room takes no snapshot. It is only asked, and its answer has one sent when it has room again.
   const bool needs_snapshot = progress.next <= core_.log.base_index();
-  progress.is_full = core_.without_kept_space.contains(to) && !needs_snapshot;
+  progress.is_full = core_.peer(to).room > Room::kept && !needs_snapshot;
   if (progress.is_full) {
     send_chunk(to, progress);
   } else {

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <utility>
 
 #include "protocol/messages.hpp"
 #include "replication/backlog.hpp"
@@ -49,13 +50,15 @@ class Replicator {
   // L4: every member hears from the leader. A member that made no progress in this round is asked what it has.
   void end_round();
   // A member that has all that is decided now when the round ends has caught up.
-  void begin_round() { decided_at_round_ = core_.log.decided(); }
+  void begin_round() { decided_at_last_round_ = std::exchange(decided_at_round_, core_.log.decided()); }
 
   // ---- questions
   const Progress* progress(NodeId member) const;  // null if unknown
   Index match(NodeId member) const;               // 0 if unknown
   Index decided_at_round() const { return decided_at_round_; }
   bool has_caught_up(NodeId member) const { return match(member) >= decided_at_round_; }
+  // Right after a round has begun, a healthy member may lack an entry that is still on its way to the disk.
+  bool has_nearly_caught_up(NodeId member) const { return match(member) >= decided_at_last_round_; }
   Backlog backlog(NodeId member) const;
   // Returns true if the member has all that it had missed, and is not behind.
   bool keeps_up(NodeId member) const;
@@ -82,6 +85,7 @@ class Replicator {
   std::map<NodeId, Progress> progress_;
   std::uint64_t read_round_ = 0;  // named in every message
   Index decided_at_round_;        // when the round began
+  Index decided_at_last_round_ = decided_at_round_;
   std::optional<Ticks> tell_decided_at_;
   CommitTimes<Ticks> commits_;
 };

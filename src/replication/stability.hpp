@@ -1,5 +1,5 @@
-// replication/stability.hpp: counts the failures of one other member, so that its priority brings it the leadership only
-// after it has been stable for a while (consensus.md H4).
+// replication/stability.hpp: counts the failures of one other member, so that a member that keeps failing is not
+// given the leadership (consensus.md H4).
 // Source:  route flap damping, RFC 2439.
 // Units:   heartbeats.
 // Threads: values.
@@ -35,6 +35,8 @@ class Stability {
     return failures_ == 0 || stable_heartbeats_ >= std::uint64_t{10}
                                                        << 2 * std::min<std::uint64_t>(failures_ - 1, 4);
   }
+  // Returns true until the failures are forgotten, which is long after the member is stable again.
+  bool has_failed() const { return failures_ > 0; }
   // Returns the number of failures while the member has not been stable since, and otherwise 0.
   std::uint64_t recent_failures() const { return is_stable() ? 0 : failures_; }
 

@@ -1,4 +1,4 @@
-// One degraded member does no more harm than a dead one.
+// A degraded member or network must not stop the writes, or make the leadership rotate.
 #include "scenarios/load_stage.hpp"
 
 namespace bellwether::simulation {
@@ -52,6 +52,30 @@ void a_wrong_mtu_everywhere_causes_ever_fewer_elections(const Life& life) {
   stage.expect(stage.changes_since(start) <= 3, "the leadership does not keep rotating");
   stage.cluster.bandwidth().with_wrong_mtu.clear();
   stage.put(rounds(20));
+}
+
+// With 10% packet loss on all links, one leader after another gave up although its entries were committed.
+void a_successor_that_commits_stays(const Life& life) {
+  LoadStage stage(life, 3 + life.seed % 3, scaled_mbit(1'000));
+  Cluster& cluster = stage.cluster;
+  const NodeId first = stage.steady_leader(0);
+  stage.run_without_election(5);
+  const Ticks start = cluster.now();
+  // Small entries follow each other so closely that one is always uncommitted.
+  stage.flood.has_small_entries = true;
+  produce_steadily(stage);
+  for (const NodeId id : cluster.ids()) {
+    cluster.machine(id).slowness = 10;
+    for (const NodeId peer : stage.others(id))
+      cluster.step(id, [peer](replication::Replica& core) { core.on_link_stuck(peer, true); });
+  }
+  cluster.run_for(rounds(200));
+  stage.expect(stage.changes_since(start) == 1, "exactly one successor is tried");
+  // That successor's entries now reach nobody.
+  const NodeId second = stage.steady_leader(0);
+  stage.expect(second != first, "the first leader has given up");
+  drop_large_packets_of(stage, second);
+  stage.expect(stage.next_leader(25) != second, "a successor that commits nothing gives up");
 }
 
 // Syncs of 300 ms at one follower made a steady producer wait for seconds.
@@ -119,6 +143,33 @@ void a_flapping_member_waits_ever_longer_for_the_lead(const Life& life) {
   stage.expect(stage.next_leader(160) == preferred, "the member leads once it is stable");
 }
 
+// A stopping leader handed over to the flapping member, because that one had the higher priority.
+void a_stopping_leader_prefers_a_stable_member(const Life& life) {
+  constexpr NodeId flapping{2};
+  Shape shape = quick(shape_of(life, 3));
+  shape.priorities = {{NodeId{1}, 0}, {flapping, 5}, {NodeId{3}, 0}};
+  Stage stage(shape, false);
+  stage.steady_leader(16);
+  for (int failures = 0; failures < 3; ++failures) {
+    stage.cut_all_of(flapping, life.seed % 2 == 0);
+    stage.cluster.run_for(rounds(30));
+    stage.cluster.heal_all();
+    stage.cluster.run_for(rounds(35));
+  }
+  const NodeId leader = stage.steady_leader(0);
+  stage.expect(leader != flapping, "the flapping member waits");
+  const bool is_the_only_one = life.seed % 4 >= 2;
+  for (const NodeId healthy : stage.others(leader)) {
+    if (is_the_only_one && healthy != flapping) stage.cluster.crash(healthy);
+  }
+  stage.cluster.run_for(rounds(3));
+  const Ticks start = stage.cluster.now();
+  stage.cluster.step(leader, [](replication::Replica& core) { core.resign(); });
+  stage.expect(stage.wait_for_new_leader(start, 3), "the leader hands over");
+  stage.expect((stage.cluster.settled_leader()->id == flapping) == is_the_only_one,
+               "the flapping member leads only if no other can");
+}
+
 }  // namespace
 
 std::vector<Scenario> degraded_scenarios() {
@@ -128,6 +179,7 @@ std::vector<Scenario> degraded_scenarios() {
       {"wrong-mtu-of-two", "T39", "a leader without a successor stays", a_leader_without_a_successor_stays},
       {"wrong-mtu-of-all", "T39", "a wrong MTU everywhere causes ever fewer elections",
        a_wrong_mtu_everywhere_causes_ever_fewer_elections},
+      {"lossy-network", "T39", "a successor that commits stays", a_successor_that_commits_stays},
       {"degraded-follower", "T39", "a degraded follower delays no steady producer",
        a_degraded_follower_delays_no_steady_producer},
       {"slow-syncs-after-flood", "T39", "pacing for slow syncs ends with the flood",
@@ -136,6 +188,8 @@ std::vector<Scenario> degraded_scenarios() {
        a_newcomer_with_slow_syncs_votes},
       {"flapping-priority", "T39", "a flapping member waits ever longer for the lead",
        a_flapping_member_waits_ever_longer_for_the_lead},
+      {"flapping-successor", "T39", "a stopping leader prefers a stable member",
+       a_stopping_leader_prefers_a_stable_member},
   };
 }
 
