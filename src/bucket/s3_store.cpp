@@ -3,6 +3,7 @@
 #include <asio/io_context.hpp>
 #include <atomic>
 
+#include "base/ascii.hpp"
 #include "bucket/s3_responses.hpp"
 #include "transport/http_caller.hpp"
 
@@ -13,6 +14,20 @@ constexpr std::chrono::seconds request_silence_max{30};
 constexpr std::size_t xml_bytes_max = 8UL * 1024 * 1024;
 // A page has up to 1,000 keys.
 constexpr std::size_t listing_pages_max = 5000;
+
+// A bucket that reports the state of an object has accepted the request. A proxy may refuse one with a page and the status 200.
+std::string objection_to(const transport::HttpResponse& response, const std::string& region,
+                         const AccessKey& key) {
+  if (is_error(response)) {
+    const Error error = error_in(response, region, key);
+    return is_loss(error) ? "" : error.what;
+  }
+  const std::string_view body = ascii::trim(response.body, " \t\r\n");
+  const auto begins_with = [body](std::string_view start) {
+    return ascii::equals_ignoring_case(body.substr(0, start.size()), start);
+  };
+  return begins_with("<!doctype html") || begins_with("<html") ? "it answers with a web page" : "";
+}
 
 class S3Store final : public ObjectStore {
  public:
@@ -109,15 +124,22 @@ class S3Store final : public ObjectStore {
     if (!key) return tl::unexpected(key.error());
     const std::string headers = signed_headers(request, *key, settings_.region, now_ms_());
     outcome_ = failure(unavailable, "the request was cancelled");
-    transport::start_coroutine(io_.get_executor(),
-                               call({request.method, target_of(request), headers, body, bytes_max}),
+    transport::HttpCaller::Request signed_request{request.method, target_of(request), headers, body,
+                                                  bytes_max};
+    signed_request.objection_to = [region = settings_.region, key = *key](const auto& response) {
+      return objection_to(response, region, key);
+    };
+    transport::start_coroutine(io_.get_executor(), call(std::move(signed_request)),
                                [this](const std::exception_ptr&) { is_done_ = true; });
     run_until_done();
     if (!outcome_)
       return failure(unavailable,
                      outcome_.error().what + "; check the URL, the network and the bucket's server");
     transport::HttpResponse& response = outcome_->response();
-    if (is_error(response)) return tl::unexpected(error_in(response, settings_.region, *key));
+    if (is_error(response)) {
+      const Error error = error_in(response, settings_.region, *key);
+      return failure(error.code, caller_.response_route() + error.what);
+    }
     if (!outcome_->is_complete())
       return failure(unavailable,
                      "it sends no complete HTTP response; check the URL's scheme and port, and the network");

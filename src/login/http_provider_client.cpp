@@ -53,7 +53,12 @@ Result<std::string> credential_in(const std::string& path) {
   return std::string(credential);
 }
 
-// Each request has a new connection, so HttpCaller never sends it twice. It follows no redirect either.
+std::string by_its_route(const transport::HttpCaller& caller, const std::string& what) {
+  const std::string route = caller.response_route();
+  return route.empty() ? what : "fails: " + route + "it " + what;
+}
+
+// Each request has a new connection, so HttpCaller never repeats a POST that may have been carried out. It follows no redirect.
 // `*kept` is null, or a caller that has served the same provider and URL.
 asio::awaitable<Result<HttpResponse>> call_provider(ProviderPtr provider, ProviderRequest request,
                                                     CallerPtr* kept) {
@@ -70,6 +75,10 @@ asio::awaitable<Result<HttpResponse>> call_provider(ProviderPtr provider, Provid
       request.form.empty() ? "GET" : "POST", url->path,
       "Accept: application/json, application/jwk-set+json\r\n" + request.headers,
       Bytes::of(std::move(request.form)), key_set_bytes_max};
+  call.objection_to = [is_post = call.method == "POST"](const HttpResponse& response) {
+    const bool is_handled = response.status == status_ok || (is_post && is_oauth_error(response));
+    return is_handled ? "" : "it " + describe_status(response);
+  };
   auto parser = co_await caller.call(std::move(call));
   caller.close();
   if (!parser) co_return call_failure(request.url, "fails: " + parser.error().what);
@@ -82,7 +91,8 @@ asio::awaitable<Result<std::string>> get_document(ProviderPtr provider, Provider
   CallerPtr caller;
   auto response = co_await call_provider(std::move(provider), request, &caller);
   if (!response) co_return tl::unexpected(response.error());
-  if (response->status != status_ok) co_return call_failure(request.url, describe_status(*response));
+  if (response->status != status_ok)
+    co_return call_failure(request.url, by_its_route(*caller, describe_status(*response)));
   co_return std::move(response->body);
 }
 
@@ -230,7 +240,8 @@ class HttpProviderClient final : public ProviderClient {
     idle_callers_.push_back(std::move(taken));
     if (!response) co_return tl::unexpected(response.error());
     auto tokens = tokens_in(*response, wanted);
-    if (!tokens && access::is_deferred(tokens.error())) co_return call_failure(url, tokens.error().what);
+    if (!tokens && access::is_deferred(tokens.error()))
+      co_return call_failure(url, by_its_route(*idle_callers_.back().caller, tokens.error().what));
     co_return tokens;
   }
 

@@ -38,6 +38,14 @@ Result<Logins::Tokens> device_codes_in(const Json& body) {
   return Logins::Tokens{{}, {}, std::move(device)};
 }
 
+std::string error_name_in(const transport::HttpResponse& response) {
+  return text_of(parse_object(response.body).value_or(Json::object()), "error");
+}
+
+bool is_about_grant(const std::string& error) {
+  return error == "authorization_pending" || error == "slow_down" || error == "invalid_grant";
+}
+
 }  // namespace
 
 TokenPost token_post(const Logins::TokenRequest& request, const DashboardClient& client,
@@ -74,10 +82,16 @@ TokenPost token_post(const Logins::TokenRequest& request, const DashboardClient&
   return post;
 }
 
+// A provider's firewall may refuse an address in JSON, too, and then uses the status 403.
+bool is_oauth_error(const transport::HttpResponse& response) {
+  const std::string error = error_name_in(response);
+  return is_about_grant(error) || (!error.empty() && (response.status == 400 || response.status == 401));
+}
+
 // A provider that ignores Basic misses the client's id in the body, and calls that an invalid request.
 bool refuses_client(const transport::HttpResponse& response) {
-  const std::string error = text_of(parse_object(response.body).value_or(Json::object()), "error");
-  if (error == "authorization_pending" || error == "slow_down" || error == "invalid_grant") return false;
+  const std::string error = error_name_in(response);
+  if (is_about_grant(error)) return false;
   return response.status == 401 || error == "invalid_client" || error == "unauthorized_client" ||
          error == "invalid_request";
 }

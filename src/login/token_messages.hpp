@@ -19,6 +19,8 @@ struct TokenPost {
 // `secret` is empty for a public client.
 TokenPost token_post(const access::Logins::TokenRequest& request, const DashboardClient& client,
                      const std::string& secret, bool is_secret_in_body);
+// Returns true if the provider has handled the request for tokens, and has issued none (RFC 6749, section 5.2).
+bool is_oauth_error(const transport::HttpResponse& response);
 // Returns true if the provider has not recognised the client, and so has not used up the code.
 bool refuses_client(const transport::HttpResponse& response);
 // Errors: permission_denied if the provider refuses. A deferral continues a sentence that begins with the URL.

@@ -4,9 +4,10 @@
 #include <openssl/err.h>
 
 #include <algorithm>
+#include <array>
 #include <cstdlib>
+#include <map>
 #include <mutex>
-#include <set>
 
 #include "base/printable.hpp"
 #include "transport/socket_options.hpp"
@@ -19,29 +20,43 @@ constexpr std::size_t response_read_bytes = 64 * 1024UL;
 // Megabytes that wait in the kernel for a slow link would look like a silent server.
 constexpr int unsent_request_bytes_max = 256 * 1024;
 
-// The process remembers which servers it has last reached through a proxy, because many callers are short-lived.
-class ProxiedServers {
+// A server's policy refuses a request's origin with this status, and has then not carried the request out.
+constexpr int status_forbidden = 403;
+
+// The process remembers by which route each server has last accepted a request, because many callers are short-lived.
+class SelectedRoutes {
  public:
-  bool has(const Url& server) {
+  // Returns nullopt until a request has succeeded.
+  std::optional<bool> is_proxied(const Url& server) {
     const std::lock_guard lock(mutex_);
-    return addresses_.contains(to_string(server.address));
+    const auto found = routes_.find(to_string(server.address));
+    return found == routes_.end() ? std::nullopt : std::optional(found->second);
   }
-  void note(const Url& server, bool is_proxied) {
+  void select(const Url& server, bool is_proxied) {
     const std::lock_guard lock(mutex_);
-    addresses_.erase(to_string(server.address));
-    if (is_proxied) addresses_.insert(to_string(server.address));
+    routes_[to_string(server.address)] = is_proxied;
   }
 
  private:
   std::mutex mutex_;
-  std::set<std::string> addresses_;
+  std::map<std::string, bool> routes_;
 };
 
-// The list is never destroyed, because a thread may connect while the process exits.
-ProxiedServers& proxied_servers() {
-  static ProxiedServers& servers = *new ProxiedServers();
-  return servers;
+// The table is never destroyed, because a thread may connect while the process exits.
+SelectedRoutes& selected_routes() {
+  static SelectedRoutes& routes = *new SelectedRoutes();
+  return routes;
 }
+
+struct RouteAttempt {
+  const Proxy* route = nullptr;
+  Result<HttpResponseParser> outcome = {};
+  // The route has had less than the full time to connect, and has used it up.
+  bool was_cut_short = false;
+  std::string problem = {};
+
+  int status() const { return outcome ? outcome->response().status : 0; }
+};
 
 // Without `ca_file`, the context trusts the system's authorities, or those of the file that SSL_CERT_FILE names
 // (SSL_CTX_load_verify_locations(3)). Returns null if `ca_file` has no certificate.
@@ -66,19 +81,72 @@ void reserve_body(HttpResponse& response, std::size_t bytes_max) {
 }  // namespace
 
 asio::awaitable<Result<HttpResponseParser>> HttpCaller::call(Request request) {
-  is_late_ = is_abandoned_ = false;
+  is_abandoned_ = false;
+  if (proxy_ && *proxy_) co_return co_await call_by_either(&proxy_->value(), &request);
+  auto outcome = co_await call_by(nullptr, server_reached_within, &request);
+  if (!outcome && !proxy_) outcome.error().what += ", and " + proxy_.error().what;
+  co_return outcome;
+}
+
+std::string HttpCaller::route_text(const Proxy* route) {
+  return route == nullptr
+             ? ""
+             : "through the proxy " + to_string(route->address) + " of " + route->variable + ", ";
+}
+
+// The selected route comes first, and the other one replaces it only by succeeding (LI16). A route that was only slow
+// gets a second turn with the full time.
+asio::awaitable<Result<HttpResponseParser>> HttpCaller::call_by_either(const Proxy* proxy,
+                                                                       const Request* request) {
+  const std::optional<bool> is_proxied = selected_routes().is_proxied(server_);
+  std::array<RouteAttempt, 2> attempts;
+  attempts.at(is_proxied.value_or(false) ? 0 : 1).route = proxy;
+  RouteAttempt& first = attempts.front();
+  // Without TLS a response may be the proxy's own.
+  const bool is_first_trusted = is_proxied.has_value() && (server_.uses_tls || first.route == nullptr);
+  for (std::size_t turn = 0; turn < 2 * attempts.size() && !is_abandoned_; ++turn) {
+    RouteAttempt& attempt = attempts.at(turn % 2);
+    if (turn >= attempts.size() && !attempt.was_cut_short) continue;
+    // A refusal on a route that has worked is usually meant, and must not wait long for a route that has never worked.
+    const bool is_only_probed = turn == 1 && is_first_trusted && has_sent_;
+    auto within = server_reached_within;
+    if (turn == 0 && server_.uses_tls) within = first_route_within;
+    if (turn == 1 && (first.was_cut_short || is_only_probed)) within = second_route_within;
+    attempt.outcome = co_await call_by(attempt.route, within, request);
+    attempt.was_cut_short = is_late_ && !has_sent_ && within < server_reached_within && !is_only_probed;
+    attempt.problem = !attempt.outcome        ? attempt.outcome.error().what
+                      : attempt.status() == 0 ? "it sends no HTTP response"
+                                              : request->objection_to(attempt.outcome->response());
+    if (attempt.problem.empty()) {
+      selected_routes().select(server_, attempt.route != nullptr);
+      response_route_ = attempt.route;
+      co_return std::move(attempt.outcome);
+    }
+    const bool is_final = request->method == "POST" || (&attempt == &first && is_first_trusted);
+    if (has_sent_ && attempt.status() != status_forbidden && is_final) break;
+  }
+  response_route_ = first.route;
+  if (first.status() >= 300 || (first.status() != 0 && first.route == nullptr))
+    co_return std::move(first.outcome);
+  std::string problems = route_text(first.route) + first.problem;
+  if (const RouteAttempt& other = attempts.back(); !other.problem.empty())
+    problems += "; " + (other.route == nullptr ? "directly, " : route_text(other.route)) + other.problem;
+  co_return failure(std::errc::host_unreachable, problems);
+}
+
+asio::awaitable<Result<HttpResponseParser>> HttpCaller::call_by(const Proxy* route,
+                                                                std::chrono::milliseconds within,
+                                                                const Request* request) {
+  is_late_ = has_sent_ = false;
   HttpResponseParser parser;
   Result<void> connected;
-  if (stream_.is_open()) parser = co_await exchange(&request);
+  if (stream_.is_open() && route_ == route) parser = co_await exchange(request);
   if (parser.response().status == 0 && !is_late_) {
-    connected = co_await connect();
-    if (connected) parser = co_await exchange(&request);
+    has_sent_ = false;
+    connected = co_await connect_by(route, within);
+    if (connected) parser = co_await exchange(request);
   }
   deadline_.reset();
-  // An error may be the proxy's own, and the server may be back on the direct route.
-  if (const int status = parser.response().status;
-      forwarder_ != nullptr && (status == 0 || (status >= 300 && status != 404)))
-    proxied_servers().note(server_, false);
   // A server that refuses a request may not have read its body.
   if (!parser.is_complete() || !parser.unparsed().empty() || parser.response().status >= 300) close();
   if (is_late_ && parser.response().status == 0)
@@ -87,45 +155,9 @@ asio::awaitable<Result<HttpResponseParser>> HttpCaller::call(Request request) {
   co_return parser;
 }
 
-// The route that has worked last comes first. If it was only slow, both get another attempt with the full time.
-// Without TLS nothing shows that the proxy reaches the server, so the first route has the full time at once.
-asio::awaitable<Result<void>> HttpCaller::connect() {
-  if (!proxy_ || !*proxy_) {
-    Result<void> direct = co_await connect_by(nullptr, server_reached_within);
-    if (direct || proxy_ || is_abandoned_) co_return direct;
-    is_late_ = false;
-    co_return failure(direct.error().code, direct.error().what + ", and " + proxy_.error().what);
-  }
-  const Proxy& proxy = proxy_->value();
-  bool is_proxied = proxied_servers().has(server_);
-  Error directly;
-  Error by_proxy;
-  for (int attempt = 0, attempts = 2; attempt < attempts && !is_abandoned_;
-       ++attempt, is_proxied = !is_proxied) {
-    auto within = server_reached_within;
-    if (attempt == 0 && server_.uses_tls) within = first_route_within;
-    if (attempt == 1 && attempts > 2) within = second_route_within;
-    const Proxy* const route = is_proxied ? &proxy : nullptr;
-    Result<void> connected = co_await connect_by(route, within);
-    if (connected) {
-      proxied_servers().note(server_, is_proxied);
-      co_return connected;
-    }
-    if (is_late_ && within < server_reached_within) ++attempts;
-    if (is_late_) connected.error().what = "it does not answer in time";
-    (is_proxied ? by_proxy : directly) = connected.error();
-  }
-  // The causes say more than a timeout does.
-  if (!directly.what.empty() && !by_proxy.what.empty()) is_late_ = false;
-  co_return failure(std::errc::host_unreachable, directly.what + "; through the proxy " +
-                                                     to_string(proxy.address) + " of " + proxy.variable +
-                                                     ", " + by_proxy.what);
-}
-
 asio::awaitable<Result<void>> HttpCaller::connect_by(const Proxy* proxy, std::chrono::milliseconds within) {
   close();
-  is_late_ = false;
-  forwarder_ = server_.uses_tls ? nullptr : proxy;
+  route_ = proxy;
   expect_progress(std::min(silence_, within));
   Dial& dial = dial_.emplace(stream_.get_executor());
   std::string address = to_string(proxy == nullptr ? server_.address : proxy->address);
@@ -194,11 +226,14 @@ asio::awaitable<Result<void>> HttpCaller::start_tls() {
 // A server that refuses a request by its head may close before it has the body. Its response then says more than the
 // error of the write.
 asio::awaitable<void> HttpCaller::send(const Request* request) {
-  const std::string origin = forwarder_ == nullptr ? "" : server_.scheme() + server_.authority;
+  has_sent_ = true;
+  // A request without TLS goes to the proxy itself, because most proxies tunnel only to port 443.
+  const bool is_forwarded = route_ != nullptr && !server_.uses_tls;
+  const std::string origin = is_forwarded ? server_.scheme() + server_.authority : "";
   std::string head = request->method + " " + origin + request->target +
                      " HTTP/1.1\r\nHost: " + server_.authority +
                      "\r\nUser-Agent: bellwether-node/" BELLWETHER_VERSION "\r\n" + request->headers;
-  if (forwarder_ != nullptr) head += forwarder_->authorization;
+  if (is_forwarded) head += route_->authorization;
   if (!request->body.empty()) head += "Content-Length: " + std::to_string(request->body.size()) + "\r\n";
   head += "\r\n";
   expect_progress(silence_);

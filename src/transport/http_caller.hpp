@@ -5,6 +5,7 @@
 #pragma once
 
 #include <chrono>
+#include <functional>
 #include <optional>
 #include <string>
 
@@ -34,6 +35,9 @@ class HttpCaller {
     std::size_t response_bytes_max = 0;
     // The rest of the response is not awaited once this function returns true.
     bool (*has_enough)(const HttpResponseParser&) = nullptr;
+    // Returns an empty text if the response shows that the server accepts its route, and otherwise a clause that begins
+    // with "it". A caller that allows a proxy needs this function.
+    std::function<std::string(const HttpResponse&)> objection_to = {};
   };
 
   // A call fails when no byte has moved for `silence`.
@@ -42,7 +46,7 @@ class HttpCaller {
 
   // The server's certificate has to come from an authority in this file, instead of one that the system trusts.
   void trust_only(std::string ca_file) { ca_file_ = std::move(ca_file); }
-  // The caller uses the environment's proxy if it cannot connect directly (LI16).
+  // The environment's proxy becomes the caller's second route (LI16).
   void allow_proxy() { proxy_ = proxy_for(server_); }
   // Returns how much longer a call may take because of a proxy that does not work.
   std::chrono::milliseconds detour_max() const {
@@ -52,12 +56,18 @@ class HttpCaller {
   // Returns what has arrived, which may be incomplete or malformed. If a kept connection turns out to be closed, the
   // request is sent again, so it has to be idempotent.
   asio::awaitable<Result<HttpResponseParser>> call(Request request);
+  // Returns the words that name the proxy before a clause about the last response, or an empty text if it came directly.
+  std::string response_route() const { return route_text(response_route_); }
   // Ends the call in flight, as if the server had been silent for too long.
   void time_out();
   void close();
 
  private:
-  asio::awaitable<Result<void>> connect();
+  static std::string route_text(const Proxy* route);
+  // A null route is the direct one.
+  asio::awaitable<Result<HttpResponseParser>> call_by(const Proxy* route, std::chrono::milliseconds within,
+                                                      const Request* request);
+  asio::awaitable<Result<HttpResponseParser>> call_by_either(const Proxy* proxy, const Request* request);
   asio::awaitable<Result<void>> connect_by(const Proxy* proxy, std::chrono::milliseconds within);
   asio::awaitable<Result<void>> open_tunnel(const Proxy* proxy);
   asio::awaitable<Result<void>> start_tls();
@@ -74,9 +84,12 @@ class HttpCaller {
   std::optional<Dial> dial_;
   std::optional<Deadline> deadline_;
   Result<std::optional<Proxy>> proxy_;
-  // Requests without TLS go to this proxy itself, because most proxies tunnel only to port 443.
-  const Proxy* forwarder_ = nullptr;
+  // The connection leads through this proxy.
+  const Proxy* route_ = nullptr;
+  const Proxy* response_route_ = nullptr;
   bool is_late_ = false;
+  // The last attempt has begun to send its request.
+  bool has_sent_ = false;
   // The owner has called time_out(), so no other route is tried.
   bool is_abandoned_ = false;
 };
