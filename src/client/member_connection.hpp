@@ -48,6 +48,7 @@ class MemberConnection : public std::enable_shared_from_this<MemberConnection> {
   void answered();
 
   void close();
+  void mark_as_member_link() { socket_.mark_as_member_link(); }
   // Whoever answered is of no use: the next connection begins with another address of the same name.
   void note_useless() { dial_.note_useless(); }
   const std::string& address() const { return address_; }  // HOST:PORT, as it was dialled

@@ -140,6 +140,7 @@ Node::Node(asio::io_context& io, const Options& options, storage::DataDirectory&
     setup_.add_to(vitals);
     vitals.other_cluster_at = other_clusters_.found_at();
     vitals.consumers_limited_for = uplink_.limited_for();
+    vitals.could_spread_consumers = uplink_.could_spread();
     vitals.slow_sync = metrics_.slow_syncs().usual_if_slow(SlowSyncs::Clock::now());
   });
   follow_configuration();

@@ -67,6 +67,8 @@ struct Vitals {
   std::optional<std::chrono::milliseconds> slow_sync;
   // This node limits its consumers, because commits wait for the link to that member.
   NodeId consumers_limited_for = nobody;
+  // This node leads and serves all consumers itself, and they have recently filled its uplink.
+  bool could_spread_consumers = false;
   // Members that this node has reached cannot connect to it.
   bool is_blocked = false;
   // The text says why this node, as the leader, cannot commit. It is empty otherwise.

@@ -1,4 +1,4 @@
-"""The leader sends consumers to followers while its uplink is full (docs/internals/kafka.md, KA20)."""
+"""On request, the leader sends consumers to followers while its uplink is full (docs/internals/kafka.md, KA20)."""
 import collections
 import ssl
 import unittest
@@ -8,7 +8,7 @@ from closed import Access
 from harness import network
 from harness.waiting import until
 from kafka_programs import make_log
-from small_kafka import API_VERSIONS, FETCH, METADATA, Connection, Fields, messages_in
+from small_kafka import API_VERSIONS, FETCH, LIST_OFFSETS, METADATA, PRODUCE, Connection, Fields, batch, messages_in
 from small_kafka_admin import logged_in
 from small_kafka_transactions import Transactor
 
@@ -34,31 +34,66 @@ def epoch_at(kafka: Connection) -> int:
 
 
 class SpreadOnFullUplink(ClusterTest):
-    def test_only_then_and_only_for_clients_that_return(self) -> None:
+    def start(self, *flags: str) -> None:
         if reason := network.why_not():
             raise unittest.SkipTest(reason)
-        self.cluster = network.NetworkCluster(programs(), ["--quiet", "--heartbeat", "400"])
+        self.cluster = network.NetworkCluster(programs(), ["--quiet", "--heartbeat", "400", *flags])
         self.addCleanup(self.cluster.close)
         self.cluster.start(3)
         make_log(self.cluster, "orders", 9)
         for partition in range(9):
             done = self.cluster.ctl("append", "--topic", "orders", "--partition", partition, stdin=b"x" * 400_000)
             self.assertEqual(0, done.returncode, done.stderr)
-        leader = self.cluster.wait_until_whole(3)
+        self.leader = self.cluster.wait_until_whole(3)
 
-        def consumer(release: str = "2.14.1") -> NamedConsumer:
-            kafka = self.enterContext(Connection(leader.port, host=leader.host.ip))
-            return NamedConsumer(kafka, epoch_at(kafka), release)
-        old = consumer("2.0.2")
-        self.assertEqual({}, consumer().redirects())
-        leader.host.limit_at_switch(20)
+    def consumer(self, release: str = "2.14.1") -> NamedConsumer:
+        kafka = self.enterContext(Connection(self.leader.port, host=self.leader.host.ip))
+        return NamedConsumer(kafka, epoch_at(kafka), release)
+
+    def test_only_then_and_only_for_clients_that_return(self) -> None:
+        self.start("--spread-consumers", "auto")
+        old = self.consumer("2.0.2")
+        self.assertEqual({}, self.consumer().redirects())
+        self.leader.host.limit_at_switch(20)
 
         def spread() -> list[int]:
-            new = consumer()
+            new = self.consumer()
             self.assertEqual({}, old.redirects())
             counts = sorted(new.redirects().values())
             return counts if len(counts) == 2 else []
         self.assertIn(until(spread, "both followers get partitions"), ([2, 3], [3, 3], [3, 4]))
+
+    def test_by_default_is_only_advised(self) -> None:
+        self.start()
+        self.assertNotIn(b"--spread-consumers", self.cluster.ctl("doctor").stdout)
+        self.leader.host.limit_at_switch(20)
+        consumer = self.consumer()
+
+        def advises() -> bool:
+            for _ in range(2):
+                self.assertEqual({}, consumer.redirects())
+            return b"--spread-consumers auto" in self.cluster.ctl("doctor").stdout
+        until(advises, "doctor names the flag")
+        self.assertEqual({}, self.consumer().redirects())
+        until(lambda: (done := self.cluster.ctl("doctor")).returncode == 0 and b"note: " in done.stdout,
+              "the advice is no problem")
+
+
+class SeekAtFollower(ClusterTest):
+    def test_is_answered_only_for_the_releases_of_librdkafka_that_ask_nowhere_else(self) -> None:
+        """These consumers retried at the follower forever, and reported no error."""
+        leader, follower = self.cluster.start(2)
+        make_log(self.cluster, "orders", 1)
+        old, new = (self.enterContext(Connection(follower.port)) for _ in range(2))
+        NamedConsumer(old, 0, "2.6.0")
+        NamedConsumer(new, 0, "2.6.1")
+        producer = self.enterContext(Connection(leader.port))
+        latest = [{"name": "orders", "parts": [{"index": 0, "time": -1}]}]
+        for end in range(1, 21):
+            producer.ask(PRODUCE, 9, topics=[{"name": "orders", "parts": [{"records": batch([b"a"])}]}])
+            [partition] = old.ask(LIST_OFFSETS, 5, topics=latest)["topics"][0]["parts"]
+            self.assertEqual((0, end), (partition["error"], partition["offset"]))
+        self.assertEqual(NOT_LEADER, new.ask(LIST_OFFSETS, 5, topics=latest)["topics"][0]["parts"][0]["error"])
 
 
 class SpreadInSecuredCluster(ClusterTest):

@@ -55,7 +55,7 @@ class WorkingDay(BackupTest):
         proxies = [self.enterContext(LossyProxy(self.to_lose, self.logins, tls if self.logs_in else None))
                    for _ in range(3)]
         # The test's own requests come without TLS.
-        self.cluster.flags = ["--allow-open", "--spread-consumers", os.environ.get("BELLWETHER_SPREAD", "auto")]
+        self.cluster.flags = ["--allow-open", "--spread-consumers", os.environ.get("BELLWETHER_SPREAD", "never")]
         # A Java producer would create a deleted topic again if it has sent offsets for it.
         for proxy in proxies:
             proxy.node_port = self.cluster.add_node("--quiet", "--no-new-topics", "--consumer-session-timeout", "5m",

@@ -21,6 +21,7 @@ from harness.waiting import until
 from kafka_programs import make_log
 
 PARTITIONS, PRODUCERS, CONSUMERS = 15, 6, 3
+SYSTEMS = ["bellwether", "spread", "kafka"]
 
 
 def java_reader(version: str = apache_kafka.VERSION) -> list[str]:
@@ -78,7 +79,7 @@ class Loads:
 
 
 def measure(system: str, servers: int, mbit: int, options: argparse.Namespace) -> None:
-    flags = ["--quiet", *(["--spread-consumers", "never"] if system == "unspread" else [])]
+    flags = ["--quiet", "--spread-consumers", "auto" if system == "spread" else "never"]
     with contextlib.ExitStack() as running:
         cluster = running.enter_context(contextlib.closing(network.NetworkCluster(options.bin, flags)))
         if system == "kafka":
@@ -100,8 +101,8 @@ def measure(system: str, servers: int, mbit: int, options: argparse.Namespace) -
 def main() -> None:
     parser = rig.parser_of(__doc__)
     parser.add_argument("--links", nargs="+", default=["3x100", "5x100", "3x1000"], help="SERVERSxMBIT")
-    parser.add_argument("--systems", nargs="+", choices=["bellwether", "unspread", "kafka"],
-                        default=["bellwether", "kafka"], help="unspread has --spread-consumers never")
+    parser.add_argument("--systems", nargs="+", choices=SYSTEMS, default=SYSTEMS,
+                        help="spread is Bellwether with --spread-consumers auto")
     parser.add_argument("--consumers", nargs="+", choices=["librdkafka", "java"], default=["librdkafka", "java"])
     parser.add_argument("--seconds", type=float, default=12, help="the length of each measurement")
     options = parser.parse_args()

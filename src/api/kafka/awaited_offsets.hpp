@@ -26,7 +26,7 @@ class AwaitedOffsets {
 
   // The request is a successful AddOffsetsToTxn.
   void expect(const RequestContext& context, const std::string& transactional_id) {
-    if (!context.client().software.is_librdkafka) return;
+    if (!context.client().software.waits_for_discarded_coordinator) return;
     forget(transactional_id);
     const auto close = [this, transactional_id, executor = context.executor(), weak = context.connection()] {
       forget(transactional_id);

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "api/kafka/authorized_operations.hpp"
+#include "api/kafka/client_software.hpp"
 #include "api/kafka/cluster_view.hpp"
 #include "api/kafka/handlers.hpp"
 #include "service/topic_service.hpp"
@@ -161,12 +162,10 @@ class Metadata : public std::enable_shared_from_this<Metadata> {
     count_down();
   }
 
-  // kafkajs sends each FindCoordinator to a random broker, and keeps a dead one for five minutes. After a failover its
-  // transactions would wait for one failed dial after another, so it is told of no offline broker.
   ClusterView brokers_and_replicas() const {
-    constexpr int version_of_kafkajs = 6;
     ClusterView view = view_of(*context_);
-    if (context_->version().number != version_of_kafkajs || view.leader.node_id == no_broker) return view;
+    if (!keeps_dialling_listed_brokers(context_->version().number) || view.leader.node_id == no_broker)
+      return view;
     std::erase_if(view.brokers, [&offline = view.replicas.offline_replicas](const Broker& broker) {
       return std::ranges::count(offline, broker.node_id) > 0;
     });

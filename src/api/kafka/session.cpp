@@ -111,7 +111,7 @@ void SharedState::wake_producers(Index inherited_upto) const {
     return !may_hang;
   });
   for (Session* session : sessions) {
-    if (may_hang && session->is_silent_librdkafka()) session->close_after_responses();
+    if (may_hang && session->may_wait_for_coordinator()) session->close_after_responses();
   }
 }
 
@@ -176,8 +176,8 @@ void Session::on_leading(std::int32_t epoch) {
   if (client_->note.is_outdated_in(epoch)) close_soon();
 }
 
-bool Session::is_silent_librdkafka() const {
-  return client_->software.is_librdkafka && !is_past_handshake_ &&
+bool Session::may_wait_for_coordinator() const {
+  return client_->software.waits_for_discarded_coordinator && !is_past_handshake_ &&
          Clock::now() - last_input_ > std::chrono::seconds(1);
 }
 

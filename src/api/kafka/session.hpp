@@ -73,7 +73,7 @@ class Session : public transport::Session, public Connection, public std::enable
   void close_soon();
   void interrupt();
   void on_leading(std::int32_t epoch);
-  bool is_silent_librdkafka() const;
+  bool may_wait_for_coordinator() const;
 
   bool is_open() const override { return is_open_; }
   std::size_t output_share() const override { return memory_.output_share(); }

@@ -161,16 +161,16 @@ void check_lag(const MemberFacts& facts, const MemberStatus& member, std::chrono
   if (!report.has_lasted(age, behind_after)) return;
   // The leader cannot tell whether its own link or the member's is full, so the report blames neither.
   if (!is_behind(facts, member) && !holds_producers_back(facts, member.id)) {
-    report.add(
-        {.kind = Kind::member_behind,
-         .summary = "commits have waited for the network between the leader and " + name_of(member) +
-                    " for " + age_in_words(age) + ", so the leader slows consumers down",
-         .advice =
-             "Usually the leader's link is full. Use a faster link, or Kafka clients that can read from "
-             "followers. Compare the traffic on both machines with their links' speed:",
-         .command = "sar -n DEV 1 5",
-         .member = member.id,
-         .age = age});
+    report.add({.kind = Kind::member_behind,
+                .summary = "commits have waited for the network between the leader and " + name_of(member) +
+                           " for " + age_in_words(age) + ", so the leader slows consumers down",
+                .advice =
+                    "Usually the leader's link is full. Use a faster link, or let Kafka consumers read from "
+                    "followers by --spread-consumers auto. Compare the traffic on both machines with their "
+                    "links' speed:",
+                .command = "sar -n DEV 1 5",
+                .member = member.id,
+                .age = age});
     return;
   }
   std::string effects = holds_producers_back(facts, member.id) ? ", so the leader slows producers down" : "";
@@ -307,6 +307,13 @@ void check_members(const MemberFacts& facts, const History& history, Time now, R
                   "The log of " + name_of(member) + " names each partition, its cause and its remedy:",
                   "journalctl -u bellwether@node --grep 'cannot be compacted'", member.id});
     }
+  }
+  // A replay fills any link for a while, so this is no problem by itself.
+  if (facts.vitals.could_spread_consumers) {
+    report.add_note(
+        "consumers have filled the leader's link within the last ten minutes. If that is usual, start "
+        "all members with --spread-consumers auto, so that followers serve Kafka consumers, too. A "
+        "follower that freezes then stalls its consumers for up to a minute.");
   }
   check_setup(facts, report);
   check_own(facts.status.id, facts.vitals, report);

@@ -138,7 +138,13 @@ std::string Report::json(std::uint64_t now_ms) const {
         .text("terms", terms_of(silence, now_ms));
     out.text("summary", printable(silence.summary)).close_object();
   }
-  return out.close_list().close_object().take_line();
+  out.close_list();
+  if (!notes_.empty() && is_selected(Kind::member_behind, "", "")) {
+    out.open_list("notes");
+    for (const std::string& note : notes_) out.open_object().text("advice", note).close_object();
+    out.close_list();
+  }
+  return out.close_object().take_line();
 }
 
 std::string Report::metrics_text(const service::GrantPtr& grant) const {

@@ -257,6 +257,7 @@ asio::awaitable<LeaderLine::Attempt> LeaderLine::ask_at(std::string address, Pac
     auto opened = co_await client::MemberConnection::open(std::move(address), connect_within);
     if (!opened) co_return attempted;
     connection_ = *std::move(opened);
+    connection_->mark_as_member_link();
   }
   const auto connection = connection_;
   auto answer = co_await connection->ask(std::move(request), within);

@@ -49,7 +49,7 @@ void Uplink::look() {
   if (share_.limit()) limited_at_ = now;
   if (now >= limited_at_ + limit_reported_for) {
     limited_for_ = nobody;
-  } else if (awaited_ != nobody) {
+  } else if (awaited_ != nobody && replica_.leader() != awaited_) {
     limited_for_ = awaited_;
   }
   watch_newly_listed(now);
@@ -139,9 +139,12 @@ void Uplink::judge_load(UplinkLoad::Sample load, Time now) {
   on_facts_(std::move(facts));
 }
 
-// Returns a voter whose link holds up the commits or the election, or `nobody`. If a majority is served without a wait,
-// the bottleneck is the other member's own link, and limiting the clients would help nobody.
+// Returns a voter whose link holds up the commits, the election or a follower's relayed writes, or `nobody`. If a majority
+// is served without a wait, the bottleneck is the other member's own link, and limiting the clients would help nobody.
 NodeId Uplink::awaited_voter(const std::set<std::string>& waiting_links) const {
+  const auto leader = replica_.leader();
+  if (leader && *leader != self_)
+    return waiting_links.contains(peers_.reached_at(*leader)) ? *leader : nobody;
   const state::Members& members = replica_.tail_state().members();
   NodeId awaited = nobody;
   std::size_t served = 1;
@@ -153,8 +156,7 @@ NodeId Uplink::awaited_voter(const std::set<std::string>& waiting_links) const {
       ++served;
     }
   }
-  const auto leader = replica_.leader();
-  return !leader || (leader == self_ && served < members.majority()) ? awaited : nobody;
+  return !leader || served < members.majority() ? awaited : nobody;
 }
 
 void Uplink::watch_newly_listed(Time now) {

@@ -29,8 +29,14 @@ class Uplink {
   Uplink(asio::io_context& io, NodeId self, const replication::Replica& replica, const Peers& peers,
          std::function<void(UplinkFacts)> on_facts, std::string spread_consumers);
 
-  // Returns the member for whose link clients have been limited recently, or `nobody`.
+  // Returns the member for whose link clients have been limited recently, or `nobody`. A follower does not name its leader,
+  // which is not the cause.
   NodeId limited_for() const { return limited_for_; }
+  // Returns true if this node leads, its uplink was recently full, and --spread-consumers auto could have relieved it.
+  bool could_spread() const {
+    return spread_consumers_ == "never" && load_.full_rate() > 0 && replica_.leader() == self_ &&
+           replica_.tail_state().members().voters().size() > 1;
+  }
 
  private:
   using Time = UplinkShare::Time;

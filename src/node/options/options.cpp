@@ -302,9 +302,9 @@ void define_membership(std::vector<settings::Flag>& flags, Raw& raw) {
   flags.push_back(
       {.names = "--spread-consumers",
        .value = "WHEN",
-       .usual = "auto",
+       .usual = "never",
        .help =
-           "as leader, send Kafka consumers to followers: auto (while the uplink is full), always or never",
+           "as leader, send Kafka consumers to followers: never, auto (while the uplink is full) or always",
        .reader = settings::into_choice(raw.options.spread_consumers, {"auto", "always", "never"})});
   flags.push_back({.names = "--no-pacing",
                    .help = "as leader, do not slow producers down for a voter that falls behind",

@@ -42,7 +42,7 @@ struct Options {
   // Clients outside are told this address, if it is not empty (docs/published-ports.md).
   std::string advertise_outside;
   std::string rack;
-  std::string spread_consumers = "auto";
+  std::string spread_consumers = "never";
   std::vector<transport::Network> inside;
   std::chrono::milliseconds join_timeout{3000};
   bool join_timeout_is_given = false;

@@ -1,6 +1,7 @@
 // Handles Fetch: reads partitions, and long-polls if there are too few bytes (KA9).
 //
 //   plan ──unknown partition or offset out of range──▶ confirm (KA11) ──▶ plan
+//   plan or read ──a follower would report its end──▶ confirm (KA17) ──▶ plan
 //   plan ──▶ read ──min_bytes reached, an error, or max_wait_ms over──▶ respond
 //            read ──otherwise──▶ wait ──▶ plan
 //
@@ -130,9 +131,22 @@ class Fetch final : public DelayedFetch, public std::enable_shared_from_this<Fet
 
   void carry_out_plan() {
     if (consumer_.quiet.has_unwatched()) return run_step(&Fetch::watch_quiet);
-    if (!plan_.needs_confirmation || terms_.confirmation != Confirmation::none) return run_step(&Fetch::read);
-    // A consumer whose offset is out of range is about to commit a later one, which would hide its loss.
-    if (const auto monitor = context_->service().problems()) monitor->look_soon();
+    if (plan_.needs_confirmation && terms_.confirmation == Confirmation::none) {
+      // A consumer whose offset is out of range is about to commit a later one, which would hide its loss.
+      if (const auto monitor = context_->service().problems()) monitor->look_soon();
+      return confirm();
+    }
+    if (has_unconfirmed_end() &&
+        (plan_.has_quiet || !std::ranges::all_of(plan_.partitions, &PlannedPartition::has_unread)))
+      return confirm();
+    run_step(&Fetch::read);
+  }
+
+  bool has_unconfirmed_end() const {
+    return plan_.is_at_follower && terms_.confirmation == Confirmation::none;
+  }
+
+  void confirm() {
     topics_.confirm(
         [self = shared_from_this()](const auto& reply) { self->on_confirmed(reply.has_value()); });
   }
@@ -227,6 +241,7 @@ class Fetch final : public DelayedFetch, public std::enable_shared_from_this<Fet
     } else if (reads_past_markers(read)) {
       return;
     }
+    if (has_unconfirmed_end() && reaches_an_end(read)) return confirm();
     const std::size_t bytes = counted_bytes_ + bytes_read(read);
     is_due_ = is_due_ || bytes >= bytes_min() || has_more(read) || plan_.has_error || has_leader_changed() ||
               context_->is_interrupted() || FetchClock::now() >= deadline();
@@ -235,6 +250,12 @@ class Fetch final : public DelayedFetch, public std::enable_shared_from_this<Fet
     counted_bytes_ = 0;
     terms_.counted_upto.clear();
     plan();
+  }
+
+  bool reaches_an_end(const service::ReadResult& read) const {
+    return std::ranges::any_of(read.partitions, [this](const service::PartitionResult& result) {
+      return result.next >= result.bounds.end(plan_.partitions.front().isolation);
+    });
   }
 
   // If a partition was deleted or truncated meanwhile, the client's next request gets the error.

@@ -16,12 +16,19 @@ class FetchPlanner {
     const auto changed = known_.quiet.begin(terms_.started_at);
     if (request_.continues_session()) request_.topics = active_topics(changed);
     plan_.has_quiet = request_.partition_count() < terms_.partition_count;
+    plan_.is_at_follower = role_ == FetchRole::follower;
     if (!skips_quiet()) plan_.partitions.reserve(terms_.partition_count);
     for (FetchTopic& topic : request_.topics) plan_topic(topic);
     return std::move(plan_);
   }
 
  private:
+  FetchRole confirmed_role() const {
+    const FetchRole role = role_for(terms_.client, topics_);
+    if (terms_.confirmation != Confirmation::failed || role == FetchRole::none) return role;
+    return role == FetchRole::leader ? FetchRole::none : FetchRole::other_follower;
+  }
+
   void plan_topic(FetchTopic& topic) {
     const state::Topic* stored =
         terms_.is_by_id ? find_topic(topics_.logs(), topic.topic_id) : topics_.logs().find(topic.topic);
@@ -105,8 +112,15 @@ class FetchPlanner {
     const auto id = find_partition(topic, partition.partition_index);
     if (!id) return Code::unknown_topic_or_partition;
     const bool redirects = replicas_.is_by_rack && moves(*id);
-    partition.is_quiet = !redirects && skips_quiet() && known_.quiet.fill(*id, partition);
+    partition.is_quiet =
+        !redirects && skips_quiet() && !has_grown(*id, partition) && known_.quiet.fill(*id, partition);
     return partition.is_quiet ? Code::none : look_up(*id, partition, redirects);
+  }
+
+  // A follower's confirmation arrives together with the entries that it covers, before their partitions stop being quiet.
+  bool has_grown(PartitionId id, const FetchPartition& partition) const {
+    return role_ == FetchRole::follower &&
+           std::cmp_not_equal(topics_.logs().find(id)->next, partition.fetch_offset);
   }
 
   Code look_up(PartitionId id, FetchPartition& partition, bool redirects) {
@@ -150,8 +164,7 @@ class FetchPlanner {
   const FetchTerms& terms_;
   KnownPartitions& known_;
   const service::TopicService& topics_;
-  const FetchRole role_ =
-      terms_.confirmation == Confirmation::failed ? FetchRole::none : role_for(terms_.client, topics_);
+  const FetchRole role_ = confirmed_role();
   const ReadReplicas replicas_ =
       role_ == FetchRole::leader ? replicas_for(terms_.client, topics_) : ReadReplicas();
   // The current topic's partitions can move to these followers.

@@ -47,6 +47,8 @@ struct FetchPlan {
   bool has_error = false;
   // An error may be due to outdated state, so a majority has to confirm it first (KA11).
   bool needs_confirmation = false;
+  // This node's end of a partition may lack acknowledged messages until the leader has confirmed it (KA17).
+  bool is_at_follower = false;
 };
 
 // Also sets the errors and offsets in `request` that are known without reading.

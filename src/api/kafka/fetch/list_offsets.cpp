@@ -83,13 +83,19 @@ class ListOffsets : public std::enable_shared_from_this<ListOffsets> {
         topics_(*context_->service().logs()) {}
 
   void start() {
-    if (!topics_.leadership().is_here()) return resolve(false);
+    if (!serves_client()) return resolve(false);
     topics_.confirm(step_.bind([self = shared_from_this()](const auto& response) {
-      self->resolve(response.has_value() && self->topics_.leadership().is_here());
+      self->resolve(response.has_value() && self->serves_client());
     }));
   }
 
  private:
+  bool serves_client() const {
+    const auto leadership = topics_.leadership();
+    return leadership.is_here() ||
+           (leadership.leader != nobody && context_->client().software.lists_offsets_at_follower);
+  }
+
   void resolve(bool is_confirmed) {
     for (ListOffsetsTopic& topic : request_.topics) {
       const state::Topic* stored_topic = topics_.logs().find(topic.name);

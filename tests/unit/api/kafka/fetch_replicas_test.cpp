@@ -116,5 +116,21 @@ TEST(KafkaClientSoftware, ReturnsFromAFollowerOnlyIfItsReleaseIsKnownTo) {
     EXPECT_FALSE(returns("librdkafka", version)) << version;
 }
 
+TEST(KafkaClientSoftware, GetsAWorkaroundOnlyInTheReleasesThatNeedIt) {
+  const auto workarounds = [](const char* name, const char* version) {
+    const auto software = ClientSoftware::named(name, version);
+    return std::string(software.lists_offsets_at_follower ? "list" : "") +
+           (software.waits_for_discarded_coordinator ? "close" : "");
+  };
+  EXPECT_EQ(workarounds("librdkafka", "2.6.0"), "list");
+  EXPECT_EQ(workarounds("librdkafka", "2.6.1"), "");
+  EXPECT_EQ(workarounds("librdkafka", "2.8.0-RC1"), "");
+  EXPECT_EQ(workarounds("confluent-kafka-go", "v2.10.0"), "close");
+  EXPECT_EQ(workarounds("karafka", "v2.4.0-rdkafka-ruby-v0.16.0-librdkafka-v2.4.0"), "list");
+  EXPECT_EQ(workarounds("librdkafka", "unknown"), "listclose");
+  EXPECT_EQ(workarounds("apache-kafka-java", "2.5.0"), "");
+  EXPECT_EQ(workarounds("sarama", "1.0.0"), "");
+}
+
 }  // namespace
 }  // namespace bellwether::kafka::fetch_replicas_test

@@ -169,6 +169,13 @@ TEST_F(Rules, TheMemberForWhichConsumersAreLimitedIsNamed) {
   EXPECT_THAT(first().advice, HasSubstr("the leader's link"));
 }
 
+TEST_F(Rules, AFullUplinkIsANoteAndNoProblem) {
+  EXPECT_THAT(report().json(0), Not(HasSubstr("notes")));
+  facts.vitals.could_spread_consumers = true;
+  EXPECT_EQ(found(1h), "");
+  EXPECT_THAT(report().json(0), HasSubstr("--spread-consumers auto"));
+}
+
 TEST_F(Rules, AMemberFlapsFromItsThirdFailureOn) {
   vitals_of(2).recent_failures = 2;
   EXPECT_EQ(found(), "");
