@@ -10,6 +10,7 @@ from backup_test import BackupTest
 from case import OLD_PROGRAMS, programs, thorough, with_older_release
 from full_disk_test import SMALL, SmallDisk
 from harness import network, packets
+from harness.cluster import Node
 from harness.curl import curl
 from harness.waiting import until
 from kafka_test import FOR_EVER_MS, POLICY, STORAGE_ERROR, one_part, part_in
@@ -313,13 +314,17 @@ class QueueUpgrade(LevelTest):
     def has_coordinator(self) -> bool:
         return not self.ask(FIND_COORDINATOR, 3, key=self.name)["error"]
 
+    def has_share_groups(self, only_member: Node) -> bool:
+        """The first releases have no topics, and do not speak Kafka's protocol."""
+        return (curl(only_member, "/v1/logs").status == 200
+                and any(known["key"] == SHARE_FETCH.key for known in self.ask(API_VERSIONS, 0)["calls"]))
+
     def test_workers_and_configs_wait_for_the_last_older_member(self) -> None:
         self.cluster.flags = STEADY
         new, self.cluster.programs = self.cluster.programs, OLD_PROGRAMS
         older = self.cluster.add_node()
         has_topics = curl(older, "/v1/logs").status == 200
-        has_share_groups = has_topics and any(known["key"] == SHARE_FETCH.key
-                                              for known in self.ask(API_VERSIONS, 0)["calls"])
+        has_share_groups = self.has_share_groups(older)
         self.cluster.programs = new
         _, leader, follower = self.cluster.start(2)
         self.cluster.wait_until_whole(3)
@@ -346,3 +351,43 @@ class QueueUpgrade(LevelTest):
         self.produce(b"job")
         self.assertEqual([b"job"], values_of(jobs := worker.join().take(1)))
         self.assertEqual(0, worker.acknowledge(jobs))
+
+    def work_one_round(self, number: int) -> None:
+        """Finishes the job that the previous round has released, and accepts, rejects and releases a new job each."""
+        kinds = {f"{name} {number}".encode(): kind
+                 for name, kind in (("accepted", ACCEPT), ("rejected", REJECT), ("released", RELEASE))}
+        self.produce(*kinds)
+        expected = dict.fromkeys(kinds, 1) | ({f"released {number - 1}".encode(): 2} if number else {})
+        worker = self.worker().join()
+        jobs = worker.take(len(expected))
+        self.assertEqual(expected, attempts_of(jobs))
+        for job in jobs:
+            self.assertEqual(0, worker.acknowledge([job], kinds.get(job.value or b"", ACCEPT)))
+        until(lambda: self.described("start") == 3 * number + 2, "only the released job is unfinished")
+        self.assertEqual([f"rejected {earlier}" for earlier in range(number + 1)], self.dead_letters())
+        worker.close()
+        # The next release to start then reads the queue from a checkpoint of this one.
+        for node in self.cluster.nodes:
+            self.cluster.ctl("snapshot", at=node).check_returncode()
+
+    def test_a_queue_continues_through_an_upgrade_and_back(self) -> None:
+        self.cluster.flags = STEADY
+        new, self.cluster.programs = self.cluster.programs, OLD_PROGRAMS
+        if not self.has_share_groups(self.cluster.add_node()):
+            # Such a release has no queue to continue, and CI would count a skipped test as failed.
+            return
+        nodes = self.cluster.start(2)
+        # tools/test builds only the node of a release, so bellwetherctl is always the new one.
+        self.cluster.programs = new
+        self.create_queue().close()
+        self.enable_dead_letters()
+        self.work_one_round(0)
+        for number, (release, node) in enumerate(itertools.product((new, OLD_PROGRAMS), nodes), 1):
+            node.stop()
+            self.cluster.programs = release
+            node.start()
+            self.cluster.programs = new
+            self.cluster.wait_until_whole(3)
+            self.move_leader(node)
+            self.work_one_round(number)
+        self.assertEqual(SHARE_LEVEL, self.level())

@@ -20,9 +20,14 @@ from issuer import Issuer
 from logins_revocation_test import refusal
 from small_kafka import Connection
 from small_kafka_groups import CONSUMER_DESCRIBE
+from small_kafka_share import COPIES, DEAD_LETTERS, EARLIEST, Worker, error_in, group_configs, share_offsets
 
 RELEASES = pathlib.Path(__file__).resolve().parents[1] / "releases"
 with_kcat = unittest.skipUnless(shutil.which("kcat"), "kcat is not installed")
+
+
+def expected_of(release):
+    return json.loads((RELEASES / release / "expected.json").read_text())
 
 
 class SparseTarFile(tarfile.TarFile):
@@ -43,11 +48,10 @@ class SparseTarFile(tarfile.TarFile):
 class Release(ClusterTest):
     def unpack(self, name):
         """Returns what the release says that its data holds."""
-        release = RELEASES / name
         self.data = self.cluster.directory / "release"
-        with SparseTarFile.open(release / "data.tar.xz") as data:
+        with SparseTarFile.open(RELEASES / name / "data.tar.xz") as data:
             data.extractall(self.data)
-        return json.loads((release / "expected.json").read_text())
+        return expected_of(name)
 
     def start_on(self, ports, *flags):
         """A node on each of the directories, at other ports than they had."""
@@ -143,7 +147,7 @@ class Release(ClusterTest):
         node = self.cluster.new_node()
         ctl("restore", source, "--data-dir", node.data)
         node.start("--clusterip", node.address)
-        until(node.leader_id, "the restored node leads")
+        node.id = until(node.leader_id, "the restored node leads")
         self.assertEqual(expected["sha256_of_tail"], hashlib.sha256(self.cluster.ctl("tail").stdout).hexdigest())
         self.check_topics(node, expected)
         return node
@@ -178,8 +182,11 @@ class Release(ClusterTest):
 
     @with_kcat
     def test_backup_of_6acea481_is_restored_topic_by_topic(self):
-        expected = self.unpack("6acea481")
-        # The next test has these two topics.
+        self.check_restore_of_topics_without_gaps("6acea481")
+
+    def check_restore_of_topics_without_gaps(self, release):
+        expected = self.unpack(release)
+        # check_topics_with_gaps has these two topics.
         del expected["topics"]["payments"], expected["topics"]["users"]
         self.check_restore_by_topic(expected)
 
@@ -209,10 +216,7 @@ class Release(ClusterTest):
 
     @with_kcat
     def test_backup_of_528fc75d_is_restored_topic_by_topic(self):
-        expected = self.unpack("528fc75d")
-        # The next test has these two topics.
-        del expected["topics"]["payments"], expected["topics"]["users"]
-        self.check_restore_by_topic(expected)
+        self.check_restore_of_topics_without_gaps("528fc75d")
 
     @with_kcat
     def test_backup_of_528fc75d_is_restored_whole_and_its_topics_with_gaps_one_by_one(self):
@@ -267,10 +271,7 @@ class Release(ClusterTest):
 
     @with_kcat
     def test_backup_of_a13edd5a_is_restored_topic_by_topic(self):
-        expected = self.unpack("a13edd5a")
-        # The next test has these two topics.
-        del expected["topics"]["payments"], expected["topics"]["users"]
-        self.check_restore_by_topic(expected)
+        self.check_restore_of_topics_without_gaps("a13edd5a")
 
     @with_kcat
     def test_backup_of_a13edd5a_is_restored_whole_and_its_topics_with_gaps_one_by_one(self):
@@ -296,10 +297,13 @@ class Release(ClusterTest):
         return self.cluster.wait_until_serving()
 
     def test_restored_node_of_a13edd5a_keeps_its_offsets_and_writes_on_in_a_reused_segment(self):
+        self.check_restored_node("a13edd5a")
+
+    def check_restored_node(self, release):
         def audit():
             lines = self.cluster.ctl("tail", "--topic", "audit", "--json").stdout.splitlines()
             return [[one["offset"], one["message"]] for one in map(json.loads, lines)]
-        restored = self.unpack("a13edd5a")["restored"]
+        restored = self.unpack(release)["restored"]
         node = self.start_restored(restored)
         self.assertEqual(restored["audit"], audit())
         self.cluster.ctl("append", "--topic", "audit", "new").check_returncode()
@@ -311,7 +315,10 @@ class Release(ClusterTest):
         ctl("inspect", node.data, "--verify")
 
     def test_login_that_a13edd5a_has_revoked_stays_revoked_until_the_undo(self):
-        restored = self.unpack("a13edd5a")["restored"]
+        self.check_revoked_login("a13edd5a")
+
+    def check_revoked_login(self, release):
+        restored = self.unpack(release)["restored"]
         # The archive lacks the provider's private key, so the provider gets a new one.
         issuer = Issuer(self.addCleanup)
         (self.data / "keys.json").write_text(json.dumps({"keys": [issuer.keys[0].jwk]}))
@@ -322,6 +329,81 @@ class Release(ClusterTest):
         self.assertIn("was revoked", refusal(node, former))
         self.cluster.ctl("revoke", restored["revoked"], "--undo").check_returncode()
         until(lambda: not refusal(node, former), "the node serves the login again")
+
+    # ---- the seventh release, which has a work queue
+
+    def check_queue(self, release):
+        """The release's worker has released each unfinished job once, so this is their second attempt."""
+        queue = expected_of(release)["queue"]
+        self.check_jobs(queue, dict.fromkeys(queue["unfinished"], 2))
+        group = json.loads(self.cluster.ctl("group", queue["group"], "--json").stdout)
+        failed = len(queue["dead_letters_in_failed"])
+        counts = {"waiting": 0, "running": 0, "failed": failed, "dead_letters": failed, "lost": 0, "skipped": 0}
+        self.assertEqual(counts, group["jobs"])
+
+    def check_jobs(self, queue, attempts):
+        """A worker gets exactly the offsets in `attempts`, and then a new job. An old job's value is its offset."""
+        group, topic = queue["group"], queue["topic"]
+        leader = self.cluster.wait_until_serving()
+        with Worker(lambda: Connection(leader.port), group, [topic]) as worker:
+            configs = {**EARLIEST, DEAD_LETTERS: "failed", COPIES: "true"}
+            self.assertLessEqual(configs.items(), group_configs(worker.kafka, group).items())
+            self.assertEqual({(topic, 0): len(attempts)}, share_offsets(worker.kafka, group, "lag"))
+            jobs = worker.join().take(len(attempts))
+            self.assertEqual([(offset, attempt, str(offset).encode()) for offset, attempt in attempts.items()],
+                             sorted((job.offset, job.attempt, job.value) for job in jobs))
+            self.assertEqual(0, worker.acknowledge(jobs))
+            # Jobs are delivered oldest first, so a finished job that ran again would precede this one.
+            self.cluster.ctl("append", "--topic", topic, "new").check_returncode()
+            [job] = worker.take(1)
+            self.assertEqual((b"new", 1, 0), (job.value, job.attempt, worker.acknowledge([job])))
+            self.assertEqual(([], 0), (worker.poll(), error_in(worker.last)))
+            self.assertEqual({(topic, 0): job.offset + 1}, share_offsets(worker.kafka, group))
+        self.check_dead_letters(queue)
+
+    def check_dead_letters(self, queue):
+        lines = self.cluster.ctl("tail", "--topic", "failed", "--json").stdout.splitlines()
+        self.assertEqual(len(queue["dead_letters_in_failed"]), len(lines), lines)
+        for offset, letter in zip(map(str, queue["dead_letters_in_failed"]), map(json.loads, lines)):
+            headers = {header["name"].removeprefix("__dlq.errors."): header["value"] for header in letter["headers"]}
+            self.assertEqual(offset, letter["message"])
+            self.assertEqual({"topic": queue["topic"], "partition": "0", "offset": offset, "group": queue["group"],
+                              "delivery.count": "1", "message": "Offset rejected by client."}, headers)
+
+    @with_kcat
+    def test_of_bbc308c1_opens_whole_with_its_groups_and_its_queue(self):
+        self.check_consumer_protocol("bbc308c1")
+        self.check_queue("bbc308c1")
+
+    @with_kcat
+    def test_backup_of_bbc308c1_is_restored_topic_by_topic(self):
+        self.check_restore_of_topics_without_gaps("bbc308c1")
+        queue = expected_of("bbc308c1")["queue"]
+        for topic in ("failed", queue["topic"]):
+            ctl("restore", self.data / "backup", "--topic", topic, "--clusterip", self.cluster.nodes[0].address)
+        # This restore resumes at the oldest unfinished job, and all later ones of the 30 run again (docs/backup.md).
+        self.check_jobs(queue, dict.fromkeys(range(min(queue["unfinished"]), 30), 1))
+
+    @with_kcat
+    def test_backup_of_bbc308c1_is_restored_whole_and_its_topics_with_gaps_one_by_one(self):
+        self.check_topics_with_gaps(self.check_restore("bbc308c1"))
+        self.check_queue("bbc308c1")
+
+    @with_kcat
+    @s3_server.needs_s3_server
+    def test_bucket_of_bbc308c1_is_restored_whole(self):
+        self.check_bucket_restore("bbc308c1")
+        self.check_queue("bbc308c1")
+
+    @s3_server.needs_s3_server
+    def test_bucket_of_bbc308c1_is_continued(self):
+        self.check_bucket_continues("bbc308c1")
+
+    def test_restored_node_of_bbc308c1_keeps_its_offsets_and_writes_on_in_a_reused_segment(self):
+        self.check_restored_node("bbc308c1")
+
+    def test_login_that_bbc308c1_has_revoked_stays_revoked_until_the_undo(self):
+        self.check_revoked_login("bbc308c1")
 
     # ---- secured clusters
 
@@ -339,6 +421,9 @@ class Release(ClusterTest):
 
     def test_of_a13edd5a_that_was_secured_stays_secured_and_knows_its_tokens(self):
         self.check_secured("a13edd5a")
+
+    def test_of_bbc308c1_that_was_secured_stays_secured_and_knows_its_tokens(self):
+        self.check_secured("bbc308c1")
 
     def check_secured(self, release):
         port = self.unpack(release)["closed_port"]

@@ -16,6 +16,9 @@ from small_collector import Collector
 from small_kafka_groups import CONSUMER_HEARTBEAT, FIND_COORDINATOR, Consumer, Member
 from small_kafka_transactions import Transactor
 
+# tools/test builds each release in a folder of this name. Earlier releases cannot read what this one writes.
+RELEASES_TO_GO_BACK_TO = {"a13edd5a", "bbc308c1"}
+
 
 @with_older_release
 class Upgrade(ClusterTest):
@@ -128,8 +131,7 @@ class Upgrade(ClusterTest):
     def test_can_be_taken_back_to_a_release_that_has_the_level(self) -> None:
         newer, self.cluster.programs = self.cluster.programs, OLD_PROGRAMS.resolve()
         nodes = self.cluster.start(3)
-        # Earlier releases cannot read what this one writes.
-        can_go_back = "a13edd5a" in OLD_PROGRAMS.parts
+        can_go_back = not RELEASES_TO_GO_BACK_TO.isdisjoint(OLD_PROGRAMS.parts)
         for self.cluster.programs in (newer, OLD_PROGRAMS.resolve()) if can_go_back else (newer,):
             for node in nodes:
                 node.stop()
