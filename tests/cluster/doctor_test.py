@@ -95,9 +95,9 @@ class Doctor(ClusterTest):
         self.assertEqual([], self.problems("--only", "applications"))
 
     def test_every_flag_that_the_manual_wants_equal_is_compared(self) -> None:
-        marked = " ".join(re.findall(r"(?m)^\|(.*)†", (TOP / "docs/commands.md").read_text()))
+        table = (TOP / "docs/commands.md").read_text().split("| Flags that must agree |")[1].split("\n\n")[0]
         compared = re.findall(r'"([a-z-]+)=', (TOP / "src/node/setup_watch.cpp").read_text())
-        self.assertEqual(set(re.findall(r"--([a-z-]+)", marked)), set(compared))
+        self.assertEqual(set(re.findall(r"`--([a-z-]+)", table)), set(compared))
 
     def test_an_address_of_another_cluster_and_one_that_hangs(self) -> None:
         self.cluster.add_node()

@@ -136,11 +136,15 @@ class Metrics(SharedClusterTest):
         self.assertEqual([1, 1, 1, 1, 2], [refused(*which) - before[which] for which in counted])
 
     def test_are_all_documented(self):
-        text = (pathlib.Path(__file__).resolve().parents[2] / "docs" / "monitoring.md").read_text()
+        docs = pathlib.Path(__file__).resolve().parents[2] / "docs"
+        text = (docs / "internals/metrics.md").read_text()
         documented = dict(re.findall(r"^\| `(\w+)` \| (\w+) \|", text, re.MULTILINE))
         # Only a node with --bucket has these, so backup_bucket_test.py looks for them.
         of_bucket = {f"bellwether_backup_{name}": "gauge" for name in ("age_seconds", "bytes", "failing")}
         self.assertEqual(documented, scrape(self.leader)[1] | of_bucket)
+        to_watch = set(re.findall(r"`(bellwether_\w+)`", (docs / "monitoring.md").read_text()))
+        self.assertGreaterEqual(len(to_watch), 10)
+        self.assertEqual(set(), to_watch - set(documented))
 
     def test_pass_promtool(self):
         promtool = program(self, "promtool")

@@ -386,7 +386,7 @@ class SystemdCluster(SystemdTest):
         return {member["id"] for member in self.status()["members"] if member["vote"]}
 
     def wait_until_ready(self, node: Server) -> None:
-        node.run(command("upgrade.md", "/readyz").replace("10.0.0.1", node.ip))
+        node.run(command("upgrade.md", "bellwetherctl wait").replace("10.0.0.1", node.ip))
 
     def wait_until_healthy(self) -> None:
         for node in self.nodes:

@@ -1,4 +1,4 @@
-"""Requests that wait (docs/guarantees.md), and ranges that stay unchanged while the history is compacted."""
+"""Requests that wait (docs/internals/front-ends.md), and ranges that stay unchanged while the history is compacted."""
 import base64
 import http.client
 import json
