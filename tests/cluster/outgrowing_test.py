@@ -31,6 +31,7 @@ from small_kafka_groups import codes_in, commit, places
 from small_kafka_transactions import Transactor
 
 PAGE = "docs/outgrowing.md"
+SCRIPT = TOP / "deploy/outgrow"
 HTTP = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 ALL_BYTES = bytes(range(256))
 # Kafka's scripts are not among its jars. Each of them only starts a class.
@@ -41,10 +42,10 @@ SCRIPTS = {
     "kafka-configs.sh": (apache_kafka.TOOLS, "org.apache.kafka.tools.ConfigCommand"),
 }
 # Each of the page's blocks is known by a text that only this block has.
-BLOCKS = {"start": "connect-standalone.sh", "state": "/status", "compare topics": "compare messages",
-          "count transactions": "ctl transactions", "move groups": "--to-earliest", "compare groups": "compare unread",
-          "stop": "kill $WORKER", "repair": "/restart", "copy to etcd": "make-mirror", "compare etcd": "new_etcdctl",
-          "stop etcd's copy": "kill $COPIER", "copy to Consul": "new_consul"}
+BLOCKS = {"start": "outgrow mirror", "state": "outgrow state", "compare topics": "compare-topics",
+          "count transactions": "ctl transactions", "move groups": "move-groups", "compare groups": "compare-groups",
+          "stop": "kill $WORKER", "repair": "outgrow repair", "copy to etcd": "make-mirror",
+          "compare etcd": "compare-etcd", "stop etcd's copy": "kill $COPIER", "copy to Consul": "copy-to-consul"}
 
 
 def block(name: str) -> Step:
@@ -67,6 +68,22 @@ def needs(*names: str) -> Any:
 class OutgrowingPage(ClusterTest):
     def test_the_tests_know_every_block(self) -> None:
         self.assertEqual(steps_of(PAGE), [block(name) for name in BLOCKS])
+
+    def test_the_script_assumes_no_address_and_no_prefix(self) -> None:
+        kafka = ("OLD", "NEW", "TOPICS", "MIRROR")
+        needed = {"mirror": kafka, "state": kafka, "compare-topics": kafka, "repair": kafka,
+                  "move-groups": (*kafka, "CONSUMERS"), "compare-groups": (*kafka, "CONSUMERS"),
+                  "compare-etcd": ("BELLWETHER_CLUSTERIP", "ETCD", "PREFIX"),
+                  "copy-to-consul": ("CONSUL_HTTP_ADDR", "CONSUL", "PREFIX")}
+        self.assertEqual(set(needed), set(re.findall(r"\./outgrow ([a-z-]+)", (TOP / PAGE).read_text())))
+        # The PATH has no programs, so a script that went on could reach nothing.
+        empty = str(self.cluster.directory / "empty")
+        for command, names in needed.items():
+            for missing in names:
+                variables = {"PATH": empty, **{name: "any" for name in names if name != missing}}
+                done = subprocess.run([SCRIPT, command], env=variables, cwd=self.cluster.directory, capture_output=True,
+                                      text=True, check=False)
+                self.assertEqual((1, f"outgrow: export {missing} first\n"), (done.returncode, done.stderr), command)
 
     @needs("promtool")
     def test_the_queries_are_valid_and_name_metrics_of_a_node(self) -> None:
@@ -95,6 +112,11 @@ class PageTest(ClusterTest):
         self.shell = Program(self.cluster, ["env", "-i", "-C", self.folder,
                                             *(f"{name}={value}" for name, value in variables.items()), "bash", "-u"])
         self.addCleanup(self.close_shell)
+
+    def install_script(self) -> None:
+        [install] = re.findall(r"^    (install .+)", (TOP / PAGE).read_text(), re.MULTILINE)
+        # The package installs deploy/ as its examples.
+        self.sh(install.replace("/usr/share/doc/bellwether/examples", shlex.quote(str(SCRIPT.parent))))
 
     def close_shell(self) -> None:
         # The copiers are in the shell's process group, and may have outlived it.
@@ -213,6 +235,7 @@ class OutgrowingToKafka(PageTest):
                         MIRROR=f"127.0.0.1:{processes.free_port()}", TOPICS=" ".join((*self.TOPICS, "refused")),
                         CONSUMERS="billing audit", BELLWETHER_CLUSTERIP=self.cluster.nodes[1].address,
                         BELLWETHER_TOKEN=token)
+        self.install_script()
         shutil.copy(self.access.authority, self.folder)
         settings = re.findall(r"(?:^    .+\n)+", (TOP / "docs/secure-clients.md").read_text(), re.MULTILINE)
         for name, text in zip(("old.java", "old.kcat"), settings):
@@ -224,7 +247,7 @@ class OutgrowingToKafka(PageTest):
 
     def consume(self, side: str, group: str, arguments: str) -> list[str]:
         """This consumer is the same on both sides. Without a committed offset, it would skip to the end."""
-        return self.sh(f"kcat -F {side}.kcat -G {group} -e -q {arguments}").split()
+        return self.sh(f"kcat -F {side}.kcat -b ${side.upper()} -G {group} -e -q {arguments}").split()
 
     def repair_refused_messages(self) -> None:
         rows = re.findall(r"^\| `(\w+Exception)` \|.+\| `(.+?)`", (TOP / PAGE).read_text(), re.MULTILINE)
@@ -234,7 +257,8 @@ class OutgrowingToKafka(PageTest):
         for exception, config in rows:
             self.repeat("state", f"…{exception}…")
             self.assertIn("record to refused", (self.folder / "mirror.log").read_text())
-            self.assertEqual("refused: 1 messages, 1 missing, 0 extra\n", self.sh("compare messages refused"))
+            self.assertEqual((1, "refused: 1 messages, 1 missing, 0 extra\n"),
+                             self.attempt("TOPICS=refused ./outgrow compare-topics"))
             self.sh(f"TOPIC=refused CONFIG={config}")
             self.follow("repair")
         self.repeat("state")
@@ -261,8 +285,8 @@ class OutgrowingToKafka(PageTest):
     def check_copy(self) -> None:
         """The page's comparison ignores the order and the configs, so they are checked here."""
         for topic in (*self.TOPICS, "orders -p 1"):
-            old, new = (self.sh(f"kcat -F {side}.kcat -C -e -q -f '%T %K %k %h %S %s' -p 0 -t {topic}")
-                        for side in ("old", "new"))
+            old, new = (self.sh(f"kcat {side} -C -e -q -f '%T %K %k %h %S %s' -p 0 -t {topic}")
+                        for side in ("-F old.kcat -b $OLD", "-b $NEW"))
             self.assertTrue(old and old == new, topic)
         described = self.sh("kafka-configs.sh --bootstrap-server $NEW --describe --entity-type topics")
         configs = {text.split()[0]: set(text.split()) for text in described.split("configs for topic")[1:]}
@@ -272,7 +296,7 @@ class OutgrowingToKafka(PageTest):
         self.assertEqual(2, sum(name.endswith(".internal") for name in configs))
         self.assertNotRegex(described, "flush.messages|LogAppendTime")
         self.assertEqual("trimmed: 2 messages, 0 missing, 0 extra\n",
-                         self.sh("compare messages trimmed -o s@$(date -d '1 hour ago' +%s000)"))
+                         self.sh("TOPICS=trimmed ./outgrow compare-topics -o s@$(date -d '1 hour ago' +%s000)"))
 
     def test_consumers_go_on_without_skipping_a_message(self) -> None:
         self.access = Access(self.addCleanup).use(self.addCleanup)
@@ -301,9 +325,9 @@ class OutgrowingToKafka(PageTest):
         self.follow("move groups")
         print(self.repeat("compare groups"), end="")
         self.follow("stop")
-        self.assertEqual((1, ""), self.attempt("compare unread mistyped"))
+        self.assertEqual((1, ""), self.attempt("CONSUMERS=mistyped ./outgrow compare-groups"))
         self.check_copy()
-        self.sh("for p in 0 1; do echo new-$p | kcat -F new.kcat -P -t orders -p $p; done")
+        self.sh("for p in 0 1; do echo new-$p | kcat -b $NEW -P -t orders -p $p; done")
         self.assertCountEqual(["new-0", "new-1"], self.consume("new", "billing", "orders"))
         resumed = self.consume("new", "audit", "orders trimmed users")
         self.assertEqual({*self.orders, "new-0", "new-1", "kept-1", "kept-2", "Turin"}, {*audited, *resumed})
@@ -324,6 +348,7 @@ class OutgrowingKeys(PageTest):
                         ETCDCTL_CACERT=self.access.authority, ETCDCTL_USER=f"any:{token.read_text().strip()}",
                         CONSUL_HTTP_ADDR=f"https://{address}", CONSUL_CACERT=self.access.authority,
                         CONSUL_HTTP_TOKEN_FILE=token, ETCD=f"127.0.0.1:{self.port}", CONSUL=self.url)
+        self.install_script()
         # There are more keys than make-mirror reads in one request.
         self.keys = {b"app/binary": ALL_BYTES, b"app/empty": b"", b"app/folder/": b"", b"app/large": ALL_BYTES * 2048,
                      "app/a b?%é".encode(): "line\n\0é\n".encode(),
@@ -356,7 +381,7 @@ class OutgrowingKeys(PageTest):
         self.store({**self.keys, b"app/deleted": b"soon"})
         application = f"ETCDCTL_USER=any:{self.access.token('app', 'put')} etcdctl"
         lease = self.sh(f"{application} lease grant 600").split()[1]
-        self.sh(f"PREFIX=; {application} put app/lock held --lease {lease}")
+        self.sh(f"export PREFIX=; {application} put app/lock held --lease {lease}")
         self.follow("copy to etcd")
         self.check_that_only_the_lock_differs()
         self.sh(f"{application} del app/deleted && {application} put app/late 1 && {application} lease revoke {lease}")
@@ -385,10 +410,10 @@ class OutgrowingKeys(PageTest):
         flags = 0x2ddccbc058a50c18
         self.store(self.keys, flags)
         self.store({b"other/large": bytes(512 * 1024 + 1)})
-        self.sh("PREFIX=app/")
+        self.sh("export PREFIX=app/")
         self.assertEqual(block("copy to Consul").output, self.follow("copy to Consul"))
         found = self.ask_server("/v1/kv/?recurse")
         self.assertTrue(self.keys == {one["Key"].encode(): base64.b64decode(one["Value"] or "") for one in found})
         self.assertEqual({flags}, {one["Flags"] for one in found})
-        self.sh("PREFIX=other/")
+        self.sh("export PREFIX=other/")
         self.assertEqual((1, ""), self.attempt(block("copy to Consul").commands))
