@@ -9,7 +9,7 @@ import keycloak
 import s3_server
 from case import ClusterTest, with_apache_kafka
 from closed import Access
-from company_network import IP, Company
+from company_network import IP, Company, publish
 from harness import browser, processes
 from harness.waiting import until
 from issuer import Issuer
@@ -21,9 +21,9 @@ class ProviderBehindProxy(ClusterTest):
     def test_is_reached_directly_while_that_works_and_otherwise_through_the_proxy(self) -> None:
         company = Company(self)
         Access(self.addCleanup).use(self.addCleanup)
-        issuer = Issuer(self.addCleanup, company.tls())
+        issuer = Issuer(self.addCleanup, company.tls)
         port, issuer.url = issuer.server.server_port, issuer.url.replace("127.0.0.1", IP)
-        company.publish(port)
+        publish(self, port)
         issuer.use(self.addCleanup, {"staff": "read"}, ca_file=str(company.certificate))
         jwt = issuer.jwt("ann", "staff")
         with company.variables("wrong"):
@@ -46,7 +46,7 @@ class BucketBehindProxy(ClusterTest):
         s3_server.program("garage")
         company = Company(self)
         server = self.enterContext(s3_server.garage())
-        company.publish(server.port)
+        publish(self, server.port)
         company.block(server.port)
         flags = ["--bucket", server.url.replace("127.0.0.1", IP), "--bucket-key", Access(self.addCleanup).secret]
         with company.variables(), mock.patch.dict(os.environ, server.environment):
@@ -74,7 +74,7 @@ class KeycloakBehindProxy(WithKeycloak):
         company, port = Company(self), processes.free_port()
         self.prepare_realm(f"--https-port={port}", f"--https-certificate-file={company.certificate}",
                            f"--https-certificate-key-file={company.key}")
-        company.publish(port)
+        publish(self, port)
         company.block(port)
         self.sh(REALM.commands + "kcadm.sh update realms/acme -s accessTokenLifespan=10")
         entry = json.loads(NODE.commands.split("END")[1])["sso"] | {
