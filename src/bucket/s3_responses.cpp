@@ -3,6 +3,8 @@
 #include <expat.h>
 
 #include <algorithm>
+#include <array>
+#include <cctype>
 #include <cstdlib>
 #include <memory>
 
@@ -127,6 +129,28 @@ bool is_error(const transport::HttpResponse& response) {
   std::string_view body = ascii::trim(response.body, " \t\r\n\xef\xbb\xbf");
   if (body.starts_with("<?xml")) body.remove_prefix(std::min(body.find('<', 1), body.size()));
   return body.starts_with("<Error>") || body.starts_with("<Error ");
+}
+
+bool has_form_of(Expected expected, const transport::HttpResponse& response) {
+  const std::string_view body = ascii::trim(response.body, " \t\r\n\xef\xbb\xbf");
+  if (expected == Expected::nothing) return body.empty();
+  if (expected == Expected::listing) return body.find("ListBucketResult") != std::string_view::npos;
+  // An encrypted object begins with random bytes, which may include "<" but are not text for long.
+  constexpr std::size_t text_bytes = 32;
+  const bool is_markup = body.starts_with('<') && body.size() >= text_bytes &&
+                         std::ranges::all_of(body.substr(0, text_bytes), [](unsigned char c) {
+                           return std::isprint(c) != 0 || std::isspace(c) != 0;
+                         });
+  return !is_markup && !header_of(response, "Content-Type").starts_with("text/html");
+}
+
+bool blames_settings(const transport::HttpResponse& response) {
+  return std::ranges::any_of(
+      std::array{"NoSuchBucket", "PermanentRedirect", "AuthorizationHeaderMalformed", "InvalidAccessKeyId",
+                 "SignatureDoesNotMatch", "RequestTimeTooSkewed", "ExpiredToken", "InvalidToken"},
+      [&response](const std::string& code) {
+        return response.body.find("<Code>" + code + "<") != std::string::npos;
+      });
 }
 
 Error error_in(const transport::HttpResponse& response, const std::string& region, const AccessKey& key) {

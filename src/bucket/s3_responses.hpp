@@ -17,5 +17,11 @@ std::optional<ListingPage> parse_listing(std::string_view xml);
 bool is_error(const transport::HttpResponse& response);
 // Returns S3's code, its message and the remedy. The message is shortened, and has no part of `key`.
 Error error_in(const transport::HttpResponse& response, const std::string& region, const AccessKey& key = {});
+// Returns true if the error blames the bucket's name, the region, the credentials or the clock, and so not the route.
+bool blames_settings(const transport::HttpResponse& response);
+
+enum class Expected { nothing, listing, object };
+// Returns false if a successful response has a body that no bucket would send.
+bool has_form_of(Expected expected, const transport::HttpResponse& response);
 
 }  // namespace bellwether::bucket

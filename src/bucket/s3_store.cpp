@@ -3,7 +3,6 @@
 #include <asio/io_context.hpp>
 #include <atomic>
 
-#include "base/ascii.hpp"
 #include "bucket/s3_responses.hpp"
 #include "transport/http_caller.hpp"
 
@@ -15,19 +14,7 @@ constexpr std::size_t xml_bytes_max = 8UL * 1024 * 1024;
 // A page has up to 1,000 keys.
 constexpr std::size_t listing_pages_max = 5000;
 
-// A bucket that reports the state of an object has accepted the request. A proxy may refuse one with a page and the status 200.
-std::string objection_to(const transport::HttpResponse& response, const std::string& region,
-                         const AccessKey& key) {
-  if (is_error(response)) {
-    const Error error = error_in(response, region, key);
-    return is_loss(error) ? "" : error.what;
-  }
-  const std::string_view body = ascii::trim(response.body, " \t\r\n");
-  const auto begins_with = [body](std::string_view start) {
-    return ascii::equals_ignoring_case(body.substr(0, start.size()), start);
-  };
-  return begins_with("<!doctype html") || begins_with("<html") ? "it answers with a web page" : "";
-}
+using Objection = transport::HttpCaller::Objection;
 
 class S3Store final : public ObjectStore {
  public:
@@ -126,8 +113,11 @@ class S3Store final : public ObjectStore {
     outcome_ = failure(unavailable, "the request was cancelled");
     transport::HttpCaller::Request signed_request{request.method, target_of(request), headers, body,
                                                   bytes_max};
-    signed_request.objection_to = [region = settings_.region, key = *key](const auto& response) {
-      return objection_to(response, region, key);
+    const Expected expected = request.method != "GET"               ? Expected::nothing
+                              : request.query.contains("list-type") ? Expected::listing
+                                                                    : Expected::object;
+    signed_request.objection_to = [this, expected, key = *key](const auto& response) {
+      return objection_to(response, expected, key);
     };
     transport::start_coroutine(io_.get_executor(), call(std::move(signed_request)),
                                [this](const std::exception_ptr&) { is_done_ = true; });
@@ -138,12 +128,26 @@ class S3Store final : public ObjectStore {
     transport::HttpResponse& response = outcome_->response();
     if (is_error(response)) {
       const Error error = error_in(response, settings_.region, *key);
-      return failure(error.code, caller_.response_route() + error.what);
+      return failure(error.code, caller_.with_routes(error.what));
     }
     if (!outcome_->is_complete())
       return failure(unavailable,
                      "it sends no complete HTTP response; check the URL's scheme and port, and the network");
     return std::move(response.body);
+  }
+
+  // A bucket that reports the state of an object has accepted the request. Without TLS a proxy can change a request,
+  // or answer in the bucket's place.
+  std::optional<Objection> objection_to(const transport::HttpResponse& response, Expected expected,
+                                        const AccessKey& key) const {
+    const bool uses_tls = settings_.server.uses_tls;
+    if (!is_error(response)) {
+      if (uses_tls || has_form_of(expected, response)) return std::nullopt;
+      return Objection{"it answers with a page that is not from a bucket"};
+    }
+    Error error = error_in(response, settings_.region, key);
+    if (is_loss(error)) return std::nullopt;
+    return Objection{std::move(error.what), uses_tls && blames_settings(response)};
   }
 
   asio::awaitable<void> call(transport::HttpCaller::Request request) {

@@ -54,8 +54,8 @@ Result<std::string> credential_in(const std::string& path) {
 }
 
 std::string by_its_route(const transport::HttpCaller& caller, const std::string& what) {
-  const std::string route = caller.response_route();
-  return route.empty() ? what : "fails: " + route + "it " + what;
+  const std::string clause = caller.with_routes("it " + what);
+  return clause == "it " + what ? what : "fails: " + clause;
 }
 
 // Each request has a new connection, so HttpCaller never repeats a POST that may have been carried out. It follows no redirect.
@@ -75,9 +75,11 @@ asio::awaitable<Result<HttpResponse>> call_provider(ProviderPtr provider, Provid
       request.form.empty() ? "GET" : "POST", url->path,
       "Accept: application/json, application/jwk-set+json\r\n" + request.headers,
       Bytes::of(std::move(request.form)), key_set_bytes_max};
-  call.objection_to = [is_post = call.method == "POST"](const HttpResponse& response) {
-    const bool is_handled = response.status == status_ok || (is_post && is_oauth_error(response));
-    return is_handled ? "" : "it " + describe_status(response);
+  using Objection = transport::HttpCaller::Objection;
+  call.objection_to = [is_post =
+                           call.method == "POST"](const HttpResponse& response) -> std::optional<Objection> {
+    if (response.status == status_ok) return std::nullopt;
+    return Objection{"it " + describe_status(response), is_post && is_oauth_error(response)};
   };
   auto parser = co_await caller.call(std::move(call));
   caller.close();

@@ -82,10 +82,11 @@ TokenPost token_post(const Logins::TokenRequest& request, const DashboardClient&
   return post;
 }
 
-// A provider's firewall may refuse an address in JSON, too, and then uses the status 403.
+// Some providers send these errors with the status 403, with which a firewall refuses an address in JSON, too.
 bool is_oauth_error(const transport::HttpResponse& response) {
   const std::string error = error_name_in(response);
-  return is_about_grant(error) || (!error.empty() && (response.status == 400 || response.status == 401));
+  return is_about_grant(error) || error == "access_denied" || error == "expired_token" ||
+         (!error.empty() && (response.status == 400 || response.status == 401));
 }
 
 // A provider that ignores Basic misses the client's id in the body, and calls that an invalid request.

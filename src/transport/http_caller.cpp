@@ -56,6 +56,10 @@ struct RouteAttempt {
   std::string problem = {};
 
   int status() const { return outcome ? outcome->response().status : 0; }
+  std::optional<HttpCaller::Objection> objection(const HttpCaller::Request& request) const {
+    if (status() != 0) return request.objection_to(outcome->response());
+    return HttpCaller::Objection{outcome ? "it sends no HTTP response" : outcome.error().what};
+  }
 };
 
 // Without `ca_file`, the context trusts the system's authorities, or those of the file that SSL_CERT_FILE names
@@ -102,36 +106,38 @@ asio::awaitable<Result<HttpResponseParser>> HttpCaller::call_by_either(const Pro
   std::array<RouteAttempt, 2> attempts;
   attempts.at(is_proxied.value_or(false) ? 0 : 1).route = proxy;
   RouteAttempt& first = attempts.front();
-  // Without TLS a response may be the proxy's own.
-  const bool is_first_trusted = is_proxied.has_value() && (server_.uses_tls || first.route == nullptr);
+  const RouteAttempt& other = attempts.back();
+  unreached_proxy_.clear();
   for (std::size_t turn = 0; turn < 2 * attempts.size() && !is_abandoned_; ++turn) {
     RouteAttempt& attempt = attempts.at(turn % 2);
     if (turn >= attempts.size() && !attempt.was_cut_short) continue;
-    // A refusal on a route that has worked is usually meant, and must not wait long for a route that has never worked.
-    const bool is_only_probed = turn == 1 && is_first_trusted && has_sent_;
+    // A failure on a route that has worked is usually the server's, and must not wait long for the other route.
+    const bool is_only_probed = turn == 1 && is_proxied.has_value() && has_sent_;
     auto within = server_reached_within;
     if (turn == 0 && server_.uses_tls) within = first_route_within;
     if (turn == 1 && (first.was_cut_short || is_only_probed)) within = second_route_within;
     attempt.outcome = co_await call_by(attempt.route, within, request);
     attempt.was_cut_short = is_late_ && !has_sent_ && within < server_reached_within && !is_only_probed;
-    attempt.problem = !attempt.outcome        ? attempt.outcome.error().what
-                      : attempt.status() == 0 ? "it sends no HTTP response"
-                                              : request->objection_to(attempt.outcome->response());
-    if (attempt.problem.empty()) {
-      selected_routes().select(server_, attempt.route != nullptr);
+    const std::optional<Objection> objection = attempt.objection(*request);
+    if (!objection) selected_routes().select(server_, attempt.route != nullptr);
+    if (!objection || objection->holds_on_any_route) {
       response_route_ = attempt.route;
       co_return std::move(attempt.outcome);
     }
-    const bool is_final = request->method == "POST" || (&attempt == &first && is_first_trusted);
+    attempt.problem = objection->what;
+    // Any failure through a proxy may be the proxy's own.
+    const bool is_final = request->method == "POST" || (is_proxied == false && attempt.route == nullptr);
     if (has_sent_ && attempt.status() != status_forbidden && is_final) break;
   }
   response_route_ = first.route;
-  if (first.status() >= 300 || (first.status() != 0 && first.route == nullptr))
-    co_return std::move(first.outcome);
-  std::string problems = route_text(first.route) + first.problem;
-  if (const RouteAttempt& other = attempts.back(); !other.problem.empty())
-    problems += "; " + (other.route == nullptr ? "directly, " : route_text(other.route)) + other.problem;
-  co_return failure(std::errc::host_unreachable, problems);
+  const std::string other_problem =
+      other.problem.empty()
+          ? ""
+          : "; " + (other.route == nullptr ? "directly, " : route_text(other.route)) + other.problem;
+  if (first.status() < 300 && (first.status() == 0 || first.route != nullptr))
+    co_return failure(std::errc::host_unreachable, route_text(first.route) + first.problem + other_problem);
+  if (other.route != nullptr && other.status() == 0) unreached_proxy_ = other_problem;
+  co_return std::move(first.outcome);
 }
 
 asio::awaitable<Result<HttpResponseParser>> HttpCaller::call_by(const Proxy* route,

@@ -26,6 +26,12 @@ class HttpCaller {
   static constexpr std::chrono::milliseconds first_route_within{2'000};
   static constexpr std::chrono::milliseconds second_route_within{4'000};
 
+  struct Objection {
+    // The clause begins with "it".
+    std::string what;
+    // The server itself has refused the request, for a reason that has nothing to do with the route.
+    bool holds_on_any_route = false;
+  };
   struct Request {
     std::string method;
     std::string target;
@@ -35,9 +41,8 @@ class HttpCaller {
     std::size_t response_bytes_max = 0;
     // The rest of the response is not awaited once this function returns true.
     bool (*has_enough)(const HttpResponseParser&) = nullptr;
-    // Returns an empty text if the response shows that the server accepts its route, and otherwise a clause that begins
-    // with "it". A caller that allows a proxy needs this function.
-    std::function<std::string(const HttpResponse&)> objection_to = {};
+    // Returns nullopt if the response is a success. A caller that allows a proxy needs this function.
+    std::function<std::optional<Objection>(const HttpResponse&)> objection_to = {};
   };
 
   // A call fails when no byte has moved for `silence`.
@@ -56,8 +61,10 @@ class HttpCaller {
   // Returns what has arrived, which may be incomplete or malformed. If a kept connection turns out to be closed, the
   // request is sent again, so it has to be idempotent.
   asio::awaitable<Result<HttpResponseParser>> call(Request request);
-  // Returns the words that name the proxy before a clause about the last response, or an empty text if it came directly.
-  std::string response_route() const { return route_text(response_route_); }
+  // Takes a clause about the last response, and adds the proxy's part in it, if there is one.
+  std::string with_routes(const std::string& what) const {
+    return route_text(response_route_) + what + unreached_proxy_;
+  }
   // Ends the call in flight, as if the server had been silent for too long.
   void time_out();
   void close();
@@ -87,6 +94,8 @@ class HttpCaller {
   // The connection leads through this proxy.
   const Proxy* route_ = nullptr;
   const Proxy* response_route_ = nullptr;
+  // The text says why the proxy was no way around the last response.
+  std::string unreached_proxy_;
   bool is_late_ = false;
   // The last attempt has begun to send its request.
   bool has_sent_ = false;

@@ -14,7 +14,7 @@ from company_network import IP, publish, server_tls
 from harness import network, packets
 from harness.waiting import until
 from issuer import AUDIENCE, Issuer
-from mock_routes import PROXY_ADDRESS, PROXY_PASSWORD, PROXY_URL, MockBucket, MockProxy, Response
+from mock_routes import PROXY_ADDRESS, PROXY_IP, PROXY_PASSWORD, PROXY_URL, MockBucket, MockProxy, Response
 
 
 class RoutesTest(BackupTest):
@@ -89,7 +89,40 @@ class BucketRoutes(RoutesTest):
         self.check_restore_through_outage((403, b"<html>This destination is not allowed.</html>"))
 
     def test_a_restore_outlasts_an_outage_beside_a_proxy_that_sends_a_web_page(self) -> None:
-        self.check_restore_through_outage((200, b"<!DOCTYPE html>\n<html>Please log in.</html>"))
+        self.check_restore_through_outage((200, b"<!-- portal -->\n<html>Please log in.</html>"))
+
+    def test_a_page_of_the_proxy_acknowledges_no_upload(self) -> None:
+        bucket = self.open_bucket(None)
+        self.proxy.own_response = lambda: (200, b"Blocked.")
+        self.start_node()
+        bucket.close()
+        self.append(self.node, "during")
+        self.wait_for_problem("a page that is not from a bucket")
+        bucket.start()
+        self.back_up_message("after")
+        self.assertEqual([b"first", b"during", b"after"], self.restored_messages())
+
+    def test_a_selected_proxy_that_loses_responses_is_left(self) -> None:
+        bucket = self.open_bucket(self.tls)
+        bucket.admits = lambda route, _: route == "proxy"
+        self.start_node()
+        bucket.admits, respond = lambda *_: True, bucket.respond
+        with mock.patch.object(bucket, "respond", lambda request, body: (
+                None if request.client_address[0] == PROXY_IP else respond(request, body))):
+            self.back_up_message("after")
+
+    def test_a_refusal_names_the_proxy_that_was_no_way_around_it(self) -> None:
+        self.open_bucket(self.tls).admits = lambda route, _: route == "proxy"
+        self.proxy.own_response = lambda: (407, b"")
+        self.assertRegex(self.ctl("check", self.bucket.url, status=1),
+                         "403 AccessDenied.*https_proxy, a tunnel is refused with 407")
+
+    def test_a_wrong_name_is_not_retried_because_the_direct_route_is_blocked(self) -> None:
+        bucket = self.open_bucket(self.tls)
+        bucket.stalls_next_direct_connection.set()
+        with mock.patch.object(bucket, "respond", return_value=(404, b"<Error><Code>NoSuchBucket</Code></Error>")):
+            self.assertIn("https_proxy, it answers 404 NoSuchBucket; create the bucket",
+                          self.ctl("check", bucket.url, status=1))
 
     def test_a_bucket_that_admits_only_the_proxy_is_reached_through_it(self) -> None:
         self.open_bucket(self.tls).admits = lambda route, _: route == "proxy"
@@ -153,6 +186,7 @@ class TokenRoutes(RoutesTest):
         self.assertEqual((503, 1), self.refresh((502, "Bad Gateway")))
         self.assertEqual((403, 1), self.refresh((400, {"error": "invalid_grant"})))
         self.assertEqual((403, 1), self.refresh((403, {"error": "invalid_grant"})))
+        self.assertEqual((403, 1), self.refresh((403, {"error": "access_denied"})))
         self.assertEqual((200, 2), self.refresh((403, "This address is not allowed.")))
         # The other route is the selected one now.
         self.assertEqual((503, 1), self.refresh(None))

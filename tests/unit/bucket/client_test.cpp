@@ -56,6 +56,15 @@ TEST(S3Responses, AnErrorInTheBodyCountsWithAnyStatus) {
     EXPECT_FALSE(is_error({200, "", body}));
 }
 
+TEST(S3Responses, APageIsToldFromAnObjectThatBeginsLikeOne) {
+  const transport::HttpResponse page{200, "", "\n<!-- filter -->\n<html>This address is blocked.</html>"};
+  for (const Expected expected : {Expected::nothing, Expected::listing, Expected::object})
+    EXPECT_FALSE(has_form_of(expected, page));
+  EXPECT_TRUE(has_form_of(Expected::object, {206, "", "<"}));
+  EXPECT_TRUE(has_form_of(Expected::object, {200, "", "<a" + std::string(100, '\x9c')}));
+  EXPECT_TRUE(has_form_of(Expected::nothing, {200, "", ""}));
+}
+
 TEST(S3Responses, AnErrorHasTheCodeTheMessageAndTheRemedyButNoSecret) {
   const auto shown = [](const std::string& code, const std::string& message) {
     const std::string body = "<Error><Code>" + code + "</Code><Message>" + message + "</Message></Error>";
