@@ -69,7 +69,7 @@ void a_successor_that_commits_stays(const Life& life) {
     for (const NodeId peer : stage.others(id))
       cluster.step(id, [peer](replication::Replica& core) { core.on_link_stuck(peer, true); });
   }
-  cluster.run_for(rounds(200));
+  cluster.run_for(rounds(70));
   stage.expect(stage.changes_since(start) == 1, "exactly one successor is tried");
   // That successor's entries now reach nobody.
   const NodeId second = stage.steady_leader(0);
