@@ -36,7 +36,7 @@ std::optional<Error> ConnectionLogin::on_error(const std::string& address, const
   if (is_outdated()) return pending_because(why);
   // Only the member can tell whether the JWT has expired, because its clock and its leeway count.
   if (answer.expired && credentials_->awaits_renewal(std::chrono::steady_clock::now()))
-    return pending_because(why + " (the token file has no new one yet)");
+    return pending_because(why + " (it has not been renewed yet)");
   return std::nullopt;
 }
 

@@ -128,14 +128,19 @@ std::vector<access::Logins::Failure> LoginService::failures() const {
   for (const auto& [label, source] : sources_) {
     const Provider& provider = *source->provider().settings;
     const bool lacks_endpoints = (provider.dashboard || provider.terminal) && !source->endpoints();
-    const bool gives_no_tokens = label == token_failure_label_ && !token_failure_.empty() &&
-                                 Clock::now() < token_failed_at_ + token_failure_reported_for;
+    std::string token_failure;
+    for (const auto& [client, last] : token_outcomes_) {
+      if (token_failure.empty() && client != TokenClient::borrowed && last.label == label &&
+          Clock::now() < last.at + token_failure_reported_for)
+        token_failure = last.failure;
+    }
+    const bool gives_no_tokens = !token_failure.empty();
     if (!source->failure().empty()) {
       all.push_back({label, describe_failure(*source),
                      source->provider().keys->keys.empty() || lacks_endpoints || gives_no_tokens});
     } else if (gives_no_tokens) {
       all.push_back({label,
-                     "the last login at the identity provider " + label + " has failed: " + token_failure_,
+                     "the last login at the identity provider " + label + " has failed: " + token_failure,
                      true});
     }
   }
@@ -294,8 +299,10 @@ void LoginService::request_tokens(const TokenRequest& request, std::function<voi
   ++token_requests_in_flight_;
   recent_token_requests_.push_back(now);
   const KeySource& source = **found;
-  auto on_tokens = [this, label = source.provider().settings->label,
-                    is_from_terminal = request.is_from_terminal,
+  const TokenClient client = !request.is_from_terminal              ? TokenClient::dashboard
+                             : source.provider().settings->terminal ? TokenClient::terminal
+                                                                    : TokenClient::borrowed;
+  auto on_tokens = [this, label = source.provider().settings->label, client,
                     done = std::move(done)](Result<Tokens> tokens) {
     --token_requests_in_flight_;
     const bool is_deferred = !tokens && access::is_deferred(tokens.error());
@@ -303,12 +310,11 @@ void LoginService::request_tokens(const TokenRequest& request, std::function<voi
     const bool has_failed =
         is_deferred || (!tokens && tokens.error().what.find(R"(_client")") != std::string::npos);
     const std::string failure = has_failed ? tokens.error().what : "";
-    if (std::exchange(token_failure_, failure) != failure && has_failed)
-      node_.warn((is_from_terminal ? "a login at a terminal has failed: "
-                                   : "a login to the dashboard has failed: ") +
+    const TokenOutcome last = std::exchange(token_outcomes_[client], {label, failure, Clock::now()});
+    if (has_failed && last.failure != failure)
+      node_.warn((client == TokenClient::dashboard ? "a login to the dashboard has failed: "
+                                                   : "a login at a terminal has failed: ") +
                  failure);
-    token_failure_label_ = label;
-    token_failed_at_ = Clock::now();
     done(is_deferred ? provider_is_unreachable() : std::move(tokens));
   };
   client_->request_tokens(source.provider().settings, source.endpoints().value_or(Endpoints()), request,

@@ -117,10 +117,15 @@ class LoginService final : public access::Logins {
 
   std::size_t token_requests_in_flight_ = 0;
   std::deque<Clock::time_point> recent_token_requests_;
-  // The log repeats a failure only after another outcome.
-  std::string token_failure_;
-  std::string token_failure_label_;
-  Clock::time_point token_failed_at_;
+  // A terminal that borrows the dashboard's client may be refused a grant which nobody has meant it to have.
+  enum class TokenClient { dashboard, terminal, borrowed };
+  struct TokenOutcome {
+    std::string label;
+    // The text is empty after a success. The log repeats a failure only after another outcome.
+    std::string failure;
+    Clock::time_point at;
+  };
+  std::map<TokenClient, TokenOutcome> token_outcomes_;
   Lifetime lifetime_;
 };
 

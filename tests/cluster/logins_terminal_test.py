@@ -139,3 +139,29 @@ class TerminalLogins(LoginsTest):
         self.person("members")
         self.assertEqual(["Basic " + base64.b64encode(b"bellwether:a%3Ab%20c").decode(), None, None],
                          [headers["Authorization"] for path, headers in self.issuer.requests if path == "/token"])
+
+    def problems(self) -> bytes:
+        return self.cluster.ctl("doctor").stdout
+
+    def test_do_not_hide_a_failing_client_of_the_dashboard(self) -> None:
+        self.start(dashboard=self.client_with_secret(), terminal={"client_id": AUDIENCE})
+        self.issuer.routes["/token"] = lambda form: (
+            (401, {"error": "invalid_client"}) if "code" in form else self.issue(form))
+        fields = {"code": "c", "code_verifier": "v" * 43, "redirect_uri": f"https://{self.node.address}/"}
+        command = ["curl", "-sk", "--noproxy", "*", "--json", json.dumps(fields), f"https://{self.node.address}/v1/login"]
+        until(lambda: b"invalid_client" in subprocess.check_output(command), "the dashboard's login is refused")
+        self.log_in()
+        self.assertIn(b"invalid_client", self.problems())
+
+    def test_are_no_problem_if_the_client_of_the_dashboard_lacks_the_device_grant(self) -> None:
+        self.start()
+        self.issuer.routes["/device"] = lambda _: (400, {"error": "unauthorized_client"})
+        self.assertIn("unauthorized_client", self.log_in(status=1))
+        self.assertNotIn(b"unauthorized_client", self.problems())
+
+    def test_are_suggested_to_a_command_without_credentials(self) -> None:
+        self.start()
+        self.assertIn("run bellwetherctl login", self.person("members", status=1))
+        self.log_in()
+        self.assertIn(f"sso:ann applies only to --clusterip {self.node.address}",
+                      self.person("members", at=f"localhost:{self.node.port}", status=1))

@@ -124,7 +124,9 @@ int run_logout(const Options& options) {
                     "; name the cluster by --clusterip, as for login");
   const auto removed =
       lock_logins().and_then([&options](const auto&) { return remove_logins(options.members); });
-  return removed ? print(logins.front().name + " is logged out on this machine\n")
+  return removed ? print(logins.front().name +
+                         " is logged out on this machine. A running proxy or command goes on until its JWT "
+                         "expires, and the refresh token stays valid at the provider\n")
                  : not_done(removed.error().what);
 }
 

@@ -10,6 +10,7 @@
 #include <nlohmann/json.hpp>
 #include <thread>
 
+#include "base/printable.hpp"
 #include "ctl/defaults.hpp"
 #include "settings/credentials.hpp"
 #include "settings/login_files.hpp"
@@ -55,15 +56,34 @@ std::optional<SavedLogin> read_login(const std::filesystem::path& file) {
   }
 }
 
-std::vector<SavedLogin> logins_for(const std::vector<std::string>& members) {
+namespace {
+
+std::vector<SavedLogin> all_logins() {
   std::vector<SavedLogin> found;
   std::error_code absent;
   for (const auto& entry : std::filesystem::directory_iterator(logins_folder(), absent)) {
     auto login = entry.path().extension() == ".json" ? read_login(entry.path()) : std::nullopt;
-    if (login && std::ranges::find_first_of(members, login->members) != members.end())
-      found.push_back(*std::move(login));
+    if (login && !login->members.empty()) found.push_back(*std::move(login));
   }
   return found;
+}
+
+}  // namespace
+
+std::vector<SavedLogin> logins_for(const std::vector<std::string>& members) {
+  std::vector<SavedLogin> found = all_logins();
+  std::erase_if(found, [&members](const SavedLogin& login) {
+    return std::ranges::find_first_of(members, login.members) == members.end();
+  });
+  return found;
+}
+
+std::string hint_at_login() {
+  std::string hint = "if the cluster has single sign-on, run bellwetherctl login";
+  for (const SavedLogin& login : all_logins())
+    hint += "; the saved login of " + printable(login.name) + " applies only to --clusterip " +
+            login.members.front();
+  return hint;
 }
 
 Result<std::filesystem::path> make_logins_folder() {

@@ -39,6 +39,8 @@ struct SavedLogin {
 // Returns nullopt if the file is missing or damaged.
 std::optional<SavedLogin> read_login(const std::filesystem::path& file);
 std::vector<SavedLogin> logins_for(const std::vector<std::string>& members);
+// Returns advice for a command that had no credentials. A login may be saved under another name of the same host.
+std::string hint_at_login();
 // Creates the folder, which only its owner can read.
 Result<std::filesystem::path> make_logins_folder();
 // A process holds this lock while it changes a login, because a provider may accept each refresh token only once.
