@@ -8,6 +8,7 @@ import tempfile
 import unittest
 
 from case import alone, programs, slow_down_heartbeats, thorough
+from closed import Access
 from harness import processes
 from harness.waiting import until
 
@@ -107,3 +108,14 @@ class Bench(unittest.TestCase):
                               check=False, timeout=60)
         self.assertEqual(3, done.returncode)
         self.assertIn(address, done.stderr)
+
+    def test_without_a_token_says_so(self):
+        """It waited forever, and printed nothing."""
+        node = self.enterContext(processes.start(
+            [programs() / "bellwether-node", "--dev", "--myport", "0", "--secret", Access(self.addCleanup).secret],
+            stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True))
+        self.addCleanup(node.terminate)
+        done = subprocess.run([programs() / "bellwether-bench", "--clusterip", node.stdout.readline().split()[1]],
+                              capture_output=True, text=True, check=False, timeout=60)
+        self.assertEqual(1, done.returncode)
+        self.assertIn("--token", done.stderr)

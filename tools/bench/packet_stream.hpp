@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <deque>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -13,6 +14,7 @@
 #include "measurement.hpp"
 #include "options.hpp"
 #include "stream.hpp"
+#include "transport/coroutine.hpp"
 
 namespace bellwether::bench {
 
@@ -21,10 +23,10 @@ class PacketStream : public Stream {
   PacketStream(asio::any_io_executor executor, const std::vector<std::string>& members,
                const LoadOptions& load, std::uint64_t seed, Events events);
 
-  void start() override { appender_->start(); }
+  void start() override;
   void arrive(TimePoint when) override;
   void finish() override;
-  void stop() override { appender_->stop(); }
+  void stop() override;
 
   std::uint64_t unacknowledged_batches() const override { return waiting_.size() + under_way_.size(); }
   std::uint64_t leader_changes() const override { return leaders_ == 0 ? 0 : leaders_ - 1; }
@@ -35,6 +37,7 @@ class PacketStream : public Stream {
   void push();
   bool append_batch();
 
+  asio::any_io_executor executor_;
   std::uint32_t batch_;
   std::string message_;
   Events events_;
@@ -42,6 +45,8 @@ class PacketStream : public Stream {
   std::deque<TimePoint> under_way_;  // given to the appender
   std::uint64_t leaders_ = 0;
   bool finishing_ = false;
+  std::string waiting_reason_;
+  std::optional<transport::Deadline> first_leader_deadline_;
   std::shared_ptr<client::Appender> appender_;
 };
 
