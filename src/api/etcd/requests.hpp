@@ -25,7 +25,8 @@ Parsed<Request> parse(std::string_view message) {
   constexpr std::size_t unknown_bytes_max = 64 * 1024;
   auto request = std::make_shared<Request>();
   if (!request->ParseFromArray(message.data(), static_cast<int>(message.size())))
-    return tl::unexpected(Status{Code::internal, "the message is not a valid " + request->GetTypeName()});
+    return tl::unexpected(
+        Status{Code::internal, "the message is not a valid " + std::string(request->GetTypeName())});
   // The I/O thread would have to free the unknown fields one by one.
   if (message.size() > unknown_bytes_max) request->DiscardUnknownFields();
   return request;
