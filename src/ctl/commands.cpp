@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/assert.hpp"
+#include "ctl/access/saved_login.hpp"
 #include "ctl/cluster/member_choice.hpp"
 #include "ctl/cluster/member_status.hpp"
 #include "ctl/cluster/problems_view.hpp"
@@ -153,6 +154,7 @@ constexpr CommandEntry command_table[] = {
     {Command::silence, "silence", run_silence},
     {Command::members, "members", run_members},
     {Command::leader, "leader", run_leader},
+    {Command::wait, "wait", run_wait},
     {Command::watch, "watch", run_any_watch},
     {Command::tail, "tail", run_tail},
     {Command::append, "append", run_append},
@@ -221,6 +223,7 @@ void warn(const std::string& text) { std::fprintf(stderr, "bellwetherctl: %s\n",
 
 int not_done(const std::string& why) {
   warn(why);
+  if (why.find("requires TLS and authentication") != std::string::npos) warn(hint_at_login());
   return 1;
 }
 

@@ -18,6 +18,7 @@ int run(const Options& options);
 // The longer ones have files of their own.
 int run_doctor(const Options& options);
 int run_silence(const Options& options);
+int run_wait(const Options& options);
 int run_watch(const Options& options);
 int run_bench(const Options& options);
 int run_tail(const Options& options);

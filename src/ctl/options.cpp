@@ -362,6 +362,15 @@ settings::Command formerly(std::string older_name, settings::Command command) {
   return command;
 }
 
+settings::Command define_wait(Options& options) {
+  settings::Flag timeout = timeout_flag(options);
+  timeout.help = "give up after this long";
+  return {.name = name_of(Command::wait),
+          .what = "wait until each node of --clusterip is ready; needs no token",
+          .flags = {settings::members_flag(options.members, "a node to wait for; may be given several times"),
+                    std::move(timeout)}};
+}
+
 std::vector<settings::HelpSection> help_sections() {
   return {{"Topics and consumer groups",
            {"append", "tail", "topics", "topic", "groups", "group", "transactions"}},
@@ -369,8 +378,8 @@ std::vector<settings::HelpSection> help_sections() {
           {"Locks and cron jobs", {"lock", "locks", "jobs"}},
           {"Service discovery", {"services", "register", "deregister"}},
           {"Cluster",
-           {"status", "doctor", "silence", "members", "leader", "watch", "remove", "move-leader", "snapshot",
-            "purge", "bench"}},
+           {"status", "doctor", "silence", "members", "leader", "wait", "watch", "remove", "move-leader",
+            "snapshot", "purge", "bench"}},
           {"Backup and recovery", {"backup", "check", "restore", "inspect", "recover"}},
           {"TLS and authentication",
            {"secret", "token", "certificate", "authority", "tokens", "revoke", "login", "logout", "proxy"}}};
@@ -386,6 +395,7 @@ settings::Command define(Options& options) {
                        define_silence(options),
                        talking(Command::members, "list the members", options),
                        talking(Command::leader, "show the leader", options),
+                       define_wait(options),
                        define_watch(options),
                        define_tail(options),
                        define_append(options),

@@ -25,6 +25,7 @@ enum class Command {
   silence,
   members,
   leader,
+  wait,
   watch,
   tail,
   append,

@@ -1,4 +1,4 @@
-// service/waits.hpp: the rule for requests that wait at a member (docs/guarantees.md, "Requests that wait").
+// service/waits.hpp: the rule for requests that wait at a member (docs/internals/front-ends.md, "Requests that wait").
 // A waiting client takes silence to mean that nothing has changed. So when the member has lost the cluster, it
 // tells all such requests here, and each front end only puts the error into the words of its protocol.
 // Threads: the I/O thread.

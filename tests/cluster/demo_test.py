@@ -36,6 +36,9 @@ class Demo(unittest.TestCase):
         self.assertEqual(0, demo.returncode, shown)
         self.assertRegex(shown, r"(?m)^lost +0$")
         self.assertRegex(shown, r"(?m)^duplicated +0$")
+        in_readme = (TOP / "README.md").read_text().split("The demo ends like this:")[1].split("```")[1].splitlines()[1:]
+        self.assertEqual(*([re.sub(r" +\d.*", "", line) for line in lines]
+                           for lines in (in_readme, shown.splitlines()[-len(in_readme):])))
         self.assertNotIn("\033", shown, "no colour where there is no terminal")
 
     def start_and_send(self, number):

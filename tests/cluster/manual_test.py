@@ -30,6 +30,7 @@ TOP = pathlib.Path(__file__).resolve().parents[2]
 QUICK_START = "docs/quick-start.md"
 END_OF_STEP = "--- end of step ---"
 NAME_THE_DECOY = "export BELLWETHER_CLUSTERIP=127.0.0.1:8001\n"
+NAME_REAL_DATA = "export BELLWETHER_DATA_DIR=$PWD/data BELLWETHER_CONFIG=$PWD/node.conf\n"
 OPERATORS_FILES = ("data/log", "restored/log", "backup/log", "bellwether-data/8001/log", "node.conf", "node.log",
                    "cluster.secret", "backup.key", "admin.token")
 OWN_NETWORK = ["unshare", "--net", *(["--map-root-user"] if os.geteuid() else []),
@@ -45,7 +46,9 @@ kill $!
 START_ETCD_AND_A_NODE = """OLD=127.0.0.1:18002
 etcd --listen-client-urls http://$OLD --advertise-client-urls http://$OLD --listen-peer-urls http://127.0.0.1:18003 \\
   --initial-advertise-peer-urls http://127.0.0.1:18003 --initial-cluster default=http://127.0.0.1:18003 2>etcd.log &
-read -r _ NEW < <(exec bellwether-node --dev --myport 0 2>demo.log)
+NEW=127.0.0.1:18000
+bellwether-node --dev --myport 18000 --log-file demo.log &
+bellwetherctl wait --clusterip $NEW
 curl -fs --retry 9 --retry-all-errors $OLD/health
 for value in 1 2 3; do etcdctl --endpoints $OLD put app/limit $value; done
 printf 'a\\0\\377' | etcdctl --endpoints $OLD put /binary
@@ -53,7 +56,7 @@ printf 'a\\0\\377' | etcdctl --endpoints $OLD put /binary
 WRITE_AFTER_A_RESTORE = """bellwetherctl backup imported --clusterip $NEW
 bellwetherctl restore imported --data-dir raised
 bellwether-node --myport 18001 --clusterip 127.0.0.1:18001 --data-dir raised 2>raised.log &
-curl -fs --retry 9 --retry-all-errors 127.0.0.1:18001/readyz
+bellwetherctl wait --clusterip 127.0.0.1:18001
 etcdctl --endpoints 127.0.0.1:18001 put app/limit 5 -w json
 """
 
@@ -81,11 +84,9 @@ def has_own_network() -> bool:
 
 def with_free_ports(script: str, decoy_port: int) -> str:
     """Replaces the manual's ports, for machines where the test cannot have a network of its own."""
-    ports = {str(port): str(processes.free_port()) for port in (18001, 18002, 18003, 18004, 8080)}
+    ports = {str(port): str(processes.free_port()) for port in (*range(18000, 18005), 8080)}
     ports["8001"] = str(decoy_port)
-    script = "export BELLWETHER_MYPORT=8001\n" + re.sub(r"1800\[(\d)-(\d)]", r"[1800\1-1800\2]", script)
-    for first, last in re.findall(r"\[(1800\d)-(1800\d)]", script):
-        script = script.replace(f"[{first}-{last}]", "{" + ",".join(map(str, range(int(first), int(last) + 1))) + "}")
+    script = "export BELLWETHER_MYPORT=8001\n" + script
     return re.sub(rf"\b({'|'.join(ports)})\b", lambda port: ports[port[0]], script)
 
 
@@ -96,9 +97,9 @@ class Manual(unittest.TestCase):
         for name in OPERATORS_FILES:
             self.write(name, "precious")
         # Beside other tests a node may get no processor for a while, which must cause no election. The setting is in a
-        # wrapper, because the examples clear the shell's variables.
+        # wrapper, because the examples ignore the shell's variables.
         node = self.write("build/release/bin/bellwether-node",
-                          f'#!/bin/sh\nBELLWETHER_HEARTBEAT=300 exec "{programs().resolve()}/bellwether-node" "$@"\n')
+                          f'#!/bin/sh\nexec "{programs().resolve()}/bellwether-node" --heartbeat 300 "$@"\n')
         node.chmod(0o755)
         self.path = f"{node.parent}:{programs().resolve()}:{os.environ['PATH']}"
 
@@ -121,9 +122,24 @@ class Manual(unittest.TestCase):
         for tool in ("tools/demo", "tools/test"):
             self.assertTrue(os.access(TOP / tool, os.X_OK))
             (self.folder / tool).symlink_to("/bin/true")
-        outputs = self.check(steps_of("README.md"), os.environ["PATH"])
-        self.assertTrue(outputs[1].endswith("hello\nOK\n5"), outputs[1])
-        self.assertEqual(["8001"], os.listdir(self.folder / "bellwether-data"))
+        for program in ("bellwetherctl", "bellwether-producer"):
+            link = self.folder / "build/release/bin" / program
+            link.symlink_to(programs().resolve() / program)
+        outputs = self.check([Step(NAME_REAL_DATA, ""), *steps_of("README.md")], os.environ["PATH"])
+        self.assertEqual(7, len(outputs[3].splitlines()), "a message is printed twice")
+
+    def test_a_missing_program_is_named_at_once(self) -> None:
+        """The quick start once hid the shell's error, and retried in silence for 25 minutes."""
+        self.write("only/bellwetherctl", f'#!/bin/sh\nexec "{programs().resolve()}/bellwetherctl" "$@"\n').chmod(0o755)
+        path = f"{self.folder}/only:/usr/bin:/bin"
+        if shutil.which("bellwether-node", path=path):
+            self.skipTest("bellwether-node is installed on this machine")
+        self.assertEqual(1, self.run_script(steps_of(QUICK_START)[0].commands, path))
+        self.assertRegex((self.folder / "stderr").read_text(), "(?s)bellwether-node: command not found.+gave up after 10")
+
+    def test_no_page_hides_a_failure_or_needs_unusual_shell(self) -> None:
+        for page in (TOP / "README.md", *(TOP / "docs").glob("*.md")):
+            self.assertIsNone(re.search(r'< <\(|unset "\$\{!|--retry', page.read_text()), page)
 
     def test_quick_start_and_the_guides_that_use_its_cluster(self) -> None:
         *steps, clean_up = steps_of(QUICK_START)
@@ -132,7 +148,7 @@ class Manual(unittest.TestCase):
             found = steps_of(f"docs/{guide}.md")
             self.assertTrue(found, guide)
             steps += [Step(NAME_THE_DECOY, ""), *found]
-        self.check([*steps, clean_up], self.path)
+        self.check([Step(NAME_REAL_DATA, ""), *steps, clean_up], self.path)
 
     def check_page(self, name: str, preparation: str = "") -> None:
         steps = steps_of(f"docs/{name}.md")
@@ -196,7 +212,9 @@ class Manual(unittest.TestCase):
         for page in ("README.md", QUICK_START):
             text = (TOP / page).read_text()
             self.assertNotIn("\n\n    ", text)
-            self.assertEqual(text.count("```"), sum(4 if step.output else 2 for step in steps_of(page)))
+            # The test of the demo checks the README's copy of its output.
+            fences = text.count("```") - (2 if page == "README.md" else 0)
+            self.assertEqual(fences, sum(4 if step.output else 2 for step in steps_of(page)))
 
     def check(self, steps: list[Step], path: str) -> list[str]:
         """Runs the steps, and returns the output of each."""

@@ -106,7 +106,7 @@ class LoginRenewal {
 }  // namespace
 
 Result<std::shared_ptr<void>> use_saved_login(const Options& options) {
-  if (!options.talks_to_cluster || settings::has_login()) return nullptr;
+  if (!options.talks_to_cluster || options.command == Command::wait || settings::has_login()) return nullptr;
   std::vector<SavedLogin> logins = logins_for(options.members);
   if (logins.empty()) return nullptr;
   SavedLogin& login = logins.front();

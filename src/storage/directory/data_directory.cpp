@@ -35,7 +35,8 @@ tl::unexpected<Error> in_use(const fs::path& directory) {
       holder && !holder->empty() ? " by process " + *holder : std::string(" by another process");
   return failure(std::errc::device_or_resource_busy,
                  "the data directory " + directory.string() + " is in use" + who +
-                     "; stop that one first, or give this node a directory of its own (--data-dir)");
+                     "; stop that one first. A second node on this machine needs its own --myport, and its "
+                     "own --data-dir if you set one");
 }
 
 // For a message to a person: a full disk must not keep a node from its log for it. The block that is there stays.

@@ -63,7 +63,7 @@ export function verdict(status) {
     return {
       level: "bad",
       title: "There is no leader",
-      detail: `${status.no_leader || "an election is in progress"}. Writes are refused until one is elected, so that none is lost; stored data stays readable.`,
+      detail: `${status.no_leader || "an election is in progress"}. Reads and writes fail until one is elected. No acknowledged data is lost.`,
       help: waysToLeader(status, silent),
     };
   }

@@ -126,6 +126,15 @@ TEST_F(OptionsTest, FlagBeatsEnvironmentBeatsFile) {
   EXPECT_EQ(options.heartbeat.count(), 50);
 }
 
+TEST_F(OptionsTest, NoEnvIgnoresEveryVariableOfBellwether) {
+  variables_ = {{"BELLWETHER_PRIORITY", "8"}, {"BELLWETHER_CONFIG", "/absent"}, {"BELLWETHER_DEV", "true"}};
+  const auto options = good({"--no-env"});
+  EXPECT_EQ(options.priority, 0u);
+  EXPECT_FALSE(options.is_dev);
+  variables_ = {{"BELLWETHER_PRIORITY", "8"}};
+  EXPECT_EQ(good({"--no-env=false"}).priority, 8u);
+}
+
 TEST_F(OptionsTest, FlagReplacesTheListOfALowerSource) {
   variables_ = {{"BELLWETHER_CLUSTERIP", "a:1,b:2"}};
   EXPECT_EQ(good({}).seeds.size(), 2u);
