@@ -1,9 +1,9 @@
 """Servers that Debian does not package. An installed one is used, and otherwise micromamba fetches it."""
 import fcntl
 import shutil
-import subprocess
 
 from apache_kafka import CACHE
+from downloads import download_or_skip
 
 PACKAGES = {"garage": "garage=2.2.0", "minio": "minio-server=2025.01.20.14.49.07", "consul": "consul=1.7.3",
             "librdkafka.so.1": "librdkafka=2.14.1", "docker-compose": "docker-compose=2.40.1",
@@ -22,8 +22,8 @@ def fetched(directory: str, name: str) -> str:
     with open(CACHE / "micromamba.lock", "w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
         if not (folder / directory / name).exists():
-            subprocess.run(["micromamba", "create", "--quiet", "--yes", "--prefix", folder, "--channel", "conda-forge",
-                            PACKAGES[name]], check=True)
+            download_or_skip(PACKAGES[name], ["micromamba", "create", "--quiet", "--yes", "--prefix", folder,
+                                              "--channel", "conda-forge", PACKAGES[name]])
     return str(folder / directory / name)
 
 

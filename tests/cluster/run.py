@@ -16,7 +16,7 @@ import unittest
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path[:0] = [str(HERE), str(HERE.parent / "measure"), str(HERE.parents[1] / "tools")]
 from harness.shares import share_of  # noqa: E402
-from slow import slow_tests  # noqa: E402
+from slow import is_essential, slow_tests  # noqa: E402
 from subjects import subjects_of  # noqa: E402
 
 SKIPPED = 77
@@ -83,6 +83,8 @@ def traits(test):
         # Go compiles for minutes with an empty cache, whatever the last measurement says.
         if "go" in labels or name_in_ctest(test) in slow_tests():
             labels.append("slow")
+        if not is_essential(name_in_ctest(test)):
+            labels.append("extended")
     module = type(test).__module__
     return [*labels, f"{module}.py", *subjects_of(module)]
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Rewrites slow.txt, the list of cluster tests that plain tools/test leaves to --ci, from the times of ctest's runs.
+"""Says which cluster tests plain tools/test runs, and rewrites slow.txt from the times of ctest's runs.
 
     tools/test --ci && python3 tests/cluster/slow.py [build/release]
 """
@@ -13,6 +13,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 TOP = HERE.parents[1]
 LIST = HERE / "slow.txt"
 SLOW_S = 10
+MANUAL_CLASSES = ["Manual", "Readme"]
 
 
 @functools.cache
@@ -20,9 +21,15 @@ def slow_tests() -> set[str]:
     return set(LIST.read_text().split())
 
 
+@functools.cache
 def classes_by_guarantee() -> list[list[str]]:
     section = (TOP / "docs/internals/testing.md").read_text().split("## Which test shows what")[1].split("\n## ")[0]
     return [re.findall(r"`(\w+)`", row.split("|")[3]) for row in section.splitlines() if row.startswith("|")]
+
+
+def is_essential(name: str) -> bool:
+    """Returns True if plain tools/test runs this test unless it is slow: it shows a guarantee, or runs the manual."""
+    return any(name.partition(".")[0] in classes for classes in (MANUAL_CLASSES, *classes_by_guarantee()))
 
 
 def main(build: pathlib.Path) -> None:

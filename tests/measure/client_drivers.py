@@ -28,6 +28,7 @@ import tempfile
 import unittest
 
 import apache_kafka
+from downloads import download_or_skip
 
 DRIVERS = pathlib.Path(__file__).resolve().with_name("transaction_drivers")
 PIP = ("python3", "-m", "pip", "install", "--quiet", "--target")
@@ -49,7 +50,7 @@ def installed(package: str, *installer: str) -> pathlib.Path:
     if not folder.exists():
         folder.parent.mkdir(parents=True, exist_ok=True)
         with tempfile.TemporaryDirectory(dir=folder.parent) as work:
-            subprocess.run([*installer, f"{work}/package", package], check=True)
+            download_or_skip(package, [*installer, f"{work}/package", package])
             # The folder appears whole or not at all. The rename fails if another test has been faster.
             with contextlib.suppress(OSError):
                 pathlib.Path(work, "package").rename(folder)
