@@ -30,7 +30,9 @@ TOP = pathlib.Path(__file__).resolve().parents[2]
 QUICK_START = "docs/quick-start.md"
 END_OF_STEP = "--- end of step ---"
 NAME_THE_DECOY = "export BELLWETHER_CLUSTERIP=127.0.0.1:8001\n"
-NAME_REAL_DATA = "export BELLWETHER_DATA_DIR=$PWD/data BELLWETHER_CONFIG=$PWD/node.conf\n"
+NAME_REAL_DATA = """export BELLWETHER_DATA_DIR=$PWD/data BELLWETHER_CONFIG=$PWD/node.conf
+export BELLWETHER_TOKEN=$PWD/admin.token
+"""
 OPERATORS_FILES = ("data/log", "restored/log", "backup/log", "bellwether-data/8001/log", "node.conf", "node.log",
                    "cluster.secret", "backup.key", "admin.token")
 OWN_NETWORK = ["unshare", "--net", *(["--map-root-user"] if os.geteuid() else []),
