@@ -75,16 +75,12 @@ bool Core::reaches_majority(NodeId member) const {
 }
 
 void Core::count_silence() {
-  // The links report on nodes that the configuration does not list yet, and do not repeat those reports.
-  for (auto& [id, facts] : peers) {
-    if (config().has(id)) continue;
-    const PeerFacts former = std::exchange(facts, {});
-    facts.is_link_stuck = former.is_link_stuck;
-    facts.is_sending = former.is_sending;
-  }
+  // The links also report on nodes that the configuration does not list yet, and do not repeat those reports.
   std::erase_if(peers, [this](const auto& known) {
     return !config().has(known.first) && !known.second.is_link_stuck && !known.second.is_sending;
   });
+  for (auto& [id, facts] : peers)
+    if (!config().has(id)) facts.silent_heartbeats.reset();
   for (const auto& [id, member] : config().all()) {
     if (id == options.self) continue;
     PeerFacts& facts = peers[id];

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <array>
+#include <atomic>
 #include <cstdlib>
 #include <map>
 #include <mutex>
@@ -23,29 +24,15 @@ constexpr int unsent_request_bytes_max = 256 * 1024;
 // A server's policy refuses a request's origin with this status, and has then not carried the request out.
 constexpr int status_forbidden = 403;
 
+enum class SelectedRoute { none, direct, proxy };
+
 // The process remembers by which route each server has last accepted a request, because many callers are short-lived.
-class SelectedRoutes {
- public:
-  // Returns nullopt until a request has succeeded.
-  std::optional<bool> is_proxied(const Url& server) {
-    const std::lock_guard lock(mutex_);
-    const auto found = routes_.find(to_string(server.address));
-    return found == routes_.end() ? std::nullopt : std::optional(found->second);
-  }
-  void select(const Url& server, bool is_proxied) {
-    const std::lock_guard lock(mutex_);
-    routes_[to_string(server.address)] = is_proxied;
-  }
-
- private:
-  std::mutex mutex_;
-  std::map<std::string, bool> routes_;
-};
-
 // The table is never destroyed, because a thread may connect while the process exits.
-SelectedRoutes& selected_routes() {
-  static SelectedRoutes& routes = *new SelectedRoutes();
-  return routes;
+std::atomic<SelectedRoute>& selected_route(const Url& server) {
+  static auto& mutex = *new std::mutex();
+  static auto& routes = *new std::map<std::string, std::atomic<SelectedRoute>>();
+  const std::lock_guard lock(mutex);
+  return routes[to_string(server.address)];
 }
 
 struct RouteAttempt {
@@ -102,31 +89,32 @@ std::string HttpCaller::route_text(const Proxy* route) {
 // gets a second turn with the full time.
 asio::awaitable<Result<HttpResponseParser>> HttpCaller::call_by_either(const Proxy* proxy,
                                                                        const Request* request) {
-  const std::optional<bool> is_proxied = selected_routes().is_proxied(server_);
+  const SelectedRoute selected = selected_route(server_);
   std::array<RouteAttempt, 2> attempts;
-  attempts.at(is_proxied.value_or(false) ? 0 : 1).route = proxy;
+  attempts.at(selected == SelectedRoute::proxy ? 0 : 1).route = proxy;
   RouteAttempt& first = attempts.front();
   const RouteAttempt& other = attempts.back();
   unreached_proxy_.clear();
   for (std::size_t turn = 0; turn < 2 * attempts.size() && !is_abandoned_; ++turn) {
     RouteAttempt& attempt = attempts.at(turn % 2);
     if (turn >= attempts.size() && !attempt.was_cut_short) continue;
-    // A failure on a route that has worked is usually the server's, and must not wait long for the other route.
-    const bool is_only_probed = turn == 1 && is_proxied.has_value() && has_sent_;
+    // A failure on a route that connects is usually the server's, and must not wait long for the other route.
+    const bool is_only_probed = turn == 1 && has_sent_;
     auto within = server_reached_within;
     if (turn == 0 && server_.uses_tls) within = first_route_within;
     if (turn == 1 && (first.was_cut_short || is_only_probed)) within = second_route_within;
     attempt.outcome = co_await call_by(attempt.route, within, request);
     attempt.was_cut_short = is_late_ && !has_sent_ && within < server_reached_within && !is_only_probed;
     const std::optional<Objection> objection = attempt.objection(*request);
-    if (!objection) selected_routes().select(server_, attempt.route != nullptr);
+    if (!objection)
+      selected_route(server_) = attempt.route == proxy ? SelectedRoute::proxy : SelectedRoute::direct;
     if (!objection || objection->holds_on_any_route) {
       response_route_ = attempt.route;
       co_return std::move(attempt.outcome);
     }
     attempt.problem = objection->what;
     // Any failure through a proxy may be the proxy's own.
-    const bool is_final = request->method == "POST" || (is_proxied == false && attempt.route == nullptr);
+    const bool is_final = request->method == "POST" || (selected == SelectedRoute::direct && turn % 2 == 0);
     if (has_sent_ && attempt.status() != status_forbidden && is_final) break;
   }
   response_route_ = first.route;

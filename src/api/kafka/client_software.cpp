@@ -46,6 +46,7 @@ ClientSoftware ClientSoftware::named(std::string_view name, std::string_view ver
   return {.waits_for_discarded_coordinator =
               release == unknown_release || release >= first_librdkafka_discarding_brokers,
           .lists_offsets_at_follower = release < first_librdkafka_listing_offsets_at_leader,
+          .accepts_omitted_partitions = true,
           .returns_from_follower = release >= first_returning_librdkafka};
 }
 

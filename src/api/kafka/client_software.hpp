@@ -13,6 +13,8 @@ struct ClientSoftware {
   bool waits_for_discarded_coordinator = false;
   // The consumer sends ListOffsets to the follower that it reads from, and retries there forever (KA17).
   bool lists_offsets_at_follower = false;
+  // The consumer takes a Fetch response that lacks some partitions, even without a fetch session (KA17).
+  bool accepts_omitted_partitions = false;
   // The client was seen to return to the leader promptly when its follower dies (KA20).
   bool returns_from_follower = false;
   // The client ignores a preferred replica that Metadata does not list for the partition.

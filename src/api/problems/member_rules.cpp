@@ -310,10 +310,10 @@ void check_members(const MemberFacts& facts, const History& history, Time now, R
   }
   // A replay fills any link for a while, so this is no problem by itself.
   if (facts.vitals.could_spread_consumers) {
-    report.add_note(
-        "consumers have filled the leader's link within the last ten minutes. If that is usual, start "
-        "all members with --spread-consumers auto, so that followers serve Kafka consumers, too. A "
-        "follower that freezes then stalls its consumers for up to a minute.");
+    report.set_note(
+        "the leader's link has been full within the last ten minutes. If Kafka consumers usually fill it, "
+        "start "
+        "all members with --spread-consumers auto. A follower that freezes then stalls its consumers.");
   }
   check_setup(facts, report);
   check_own(facts.status.id, facts.vitals, report);

@@ -139,11 +139,7 @@ std::string Report::json(std::uint64_t now_ms) const {
     out.text("summary", printable(silence.summary)).close_object();
   }
   out.close_list();
-  if (!notes_.empty() && is_selected(Kind::member_behind, "", "")) {
-    out.open_list("notes");
-    for (const std::string& note : notes_) out.open_object().text("advice", note).close_object();
-    out.close_list();
-  }
+  if (!note_.empty() && is_selected(Kind::member_behind, "", "")) out.text("note", note_);
   return out.close_object().take_line();
 }
 

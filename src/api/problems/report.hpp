@@ -52,7 +52,7 @@ class Report {
   // Drops the problem if the query does not ask for it, if it is silenced, or if the token may not know its topic.
   void add(Problem problem);
   // A note is advice about the cluster that does not count as a problem.
-  void add_note(std::string note) { notes_.push_back(std::move(note)); }
+  void set_note(std::string note) { note_ = std::move(note); }
 
   const Counts& counts() const { return counts_; }
   const std::vector<Problem>& problems() const { return problems_; }
@@ -71,7 +71,7 @@ class Report {
   std::size_t kept_of_a_kind_;
   std::uint64_t hidden_ = 0;
   std::vector<Problem> problems_;
-  std::vector<std::string> notes_;
+  std::string note_;
   Counts counts_{};
 };
 

@@ -34,7 +34,7 @@ class MergedProblems {
       if (std::ranges::any_of(known, [&](const Json& other) { return repeats(problem, other); })) continue;
       knows_silences ? problems_.push_back(std::move(problem)) : add_unless_silenced(std::move(problem));
     }
-    for (const Json& note : list.value("notes", Json::array())) notes_.push_back(note);
+    note_ = list.value("note", note_);
     more_ = std::max(more_, list.value("more", 0));
     hidden_ = std::max(hidden_, list.value("hidden", 0));
   }
@@ -66,7 +66,7 @@ class MergedProblems {
     for (const auto& [key, silence] : silences_) {
       if (!is_unwanted(silence)) list["silences"].push_back(silence);
     }
-    if (!notes_.empty() && scope != "applications") list["notes"] = notes_;
+    if (!note_.empty() && scope != "applications") list["note"] = note_;
     return list.dump(-1, ' ', false, Json::error_handler_t::replace);
   }
 
@@ -116,7 +116,7 @@ class MergedProblems {
   }
 
   std::vector<Json> problems_;
-  std::vector<Json> notes_;
+  std::string note_;
   std::map<Key, Json> silences_;
   int more_ = 0;
   int hidden_ = 0;

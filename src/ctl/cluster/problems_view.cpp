@@ -63,8 +63,7 @@ std::string show_problems(const Json& list, const Options& options) {
   if (const int hidden = list.value("hidden", 0); hidden > 0)
     text += std::to_string(hidden) + (hidden == 1 ? " problem is" : " problems are") +
             " hidden, because this token lacks the permission read for some topics\n";
-  for (const Json& note : list.value("notes", Json::array()))
-    text += "note: " + printable(note.value("advice", "")) + "\n";
+  if (list.contains("note")) text += "note: " + printable(list.value("note", "")) + "\n";
   return text + show_silences(list.value("silences", Json::array()));
 }
 

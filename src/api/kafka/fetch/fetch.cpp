@@ -14,6 +14,7 @@
 #include <memory>
 #include <optional>
 #include <unordered_map>
+#include <unordered_set>
 #include <utility>
 #include <vector>
 
@@ -32,6 +33,8 @@ struct Consumer : KnownPartitions {
   FetchFairness fairness;
   FetchPacing pacing;
   ReadAhead ahead;
+  // Until this time, responses with a backlog leave out the partitions that would need a confirmation (KA17).
+  FetchClock::time_point omits_ends_until;
 };
 
 namespace {
@@ -136,8 +139,7 @@ class Fetch final : public DelayedFetch, public std::enable_shared_from_this<Fet
       if (const auto monitor = context_->service().problems()) monitor->look_soon();
       return confirm();
     }
-    if (has_unconfirmed_end() &&
-        (plan_.has_quiet || !std::ranges::all_of(plan_.partitions, &PlannedPartition::has_unread)))
+    if (has_unconfirmed_end() && std::ranges::none_of(plan_.partitions, &PlannedPartition::has_unread))
       return confirm();
     run_step(&Fetch::read);
   }
@@ -147,8 +149,11 @@ class Fetch final : public DelayedFetch, public std::enable_shared_from_this<Fet
   }
 
   void confirm() {
-    topics_.confirm(
-        [self = shared_from_this()](const auto& reply) { self->on_confirmed(reply.has_value()); });
+    topics_.confirm([self = shared_from_this(), began = FetchClock::now()](const auto& reply) {
+      // A backlog waits for confirmations for at most a fifth of its time.
+      self->consumer_.omits_ends_until = FetchClock::now() + 4 * (FetchClock::now() - began);
+      self->on_confirmed(reply.has_value());
+    });
   }
 
   void watch_quiet() {
@@ -241,7 +246,7 @@ class Fetch final : public DelayedFetch, public std::enable_shared_from_this<Fet
     } else if (reads_past_markers(read)) {
       return;
     }
-    if (has_unconfirmed_end() && reaches_an_end(read)) return confirm();
+    if (has_unconfirmed_end() && !omit_ends(read)) return confirm();
     const std::size_t bytes = counted_bytes_ + bytes_read(read);
     is_due_ = is_due_ || bytes >= bytes_min() || has_more(read) || plan_.has_error || has_leader_changed() ||
               context_->is_interrupted() || FetchClock::now() >= deadline();
@@ -252,10 +257,26 @@ class Fetch final : public DelayedFetch, public std::enable_shared_from_this<Fet
     plan();
   }
 
-  bool reaches_an_end(const service::ReadResult& read) const {
-    return std::ranges::any_of(read.partitions, [this](const service::PartitionResult& result) {
+  // Returns true if the response shows no partition's end, for which it may leave partitions out.
+  bool omit_ends(service::ReadResult& read) {
+    const auto is_at_end = [this](const service::PartitionResult& result) {
       return result.next >= result.bounds.end(plan_.partitions.front().isolation);
-    });
+    };
+    if (!plan_.has_quiet && std::ranges::none_of(read.partitions, is_at_end)) return true;
+    if (std::ranges::all_of(read.partitions, is_at_end) || plan_.has_error || counted_bytes_ > 0 ||
+        FetchClock::now() >= consumer_.omits_ends_until ||
+        !(request_.continues_session() || terms_.client.software.accepts_omitted_partitions))
+      return false;
+    for (FetchTopic& topic : request_.topics)
+      for (FetchPartition& partition : topic.partitions) partition.is_omitted = true;
+    std::unordered_set<PartitionId> shown;
+    for (std::size_t at = 0; at < plan_.partitions.size(); ++at) {
+      const PlannedPartition& planned = plan_.partitions[at];
+      planned.entry->is_omitted = is_at_end(read.partitions[at]);
+      if (!planned.entry->is_omitted) shown.insert(planned.partition);
+    }
+    std::erase_if(read.batches, [&shown](const StoredBatch& batch) { return !shown.contains(batch.part); });
+    return is_due_ = true;
   }
 
   // If a partition was deleted or truncated meanwhile, the client's next request gets the error.
@@ -342,10 +363,11 @@ class Fetch final : public DelayedFetch, public std::enable_shared_from_this<Fet
                                                        request_.partition_count() / partitions_per_record};
     // Moving the vector of topics does not move the partitions, so the builder's pointers stay valid.
     auto build =
-        [builder = std::move(builder), version, lease = std::move(read.lease),
+        [builder = std::move(builder), version, may_omit = has_unconfirmed_end(),
+         lease = std::move(read.lease),
          response = FetchResponse{Code::none, std::move(request_.topics), consumer_.session.id()}]() mutable {
           builder.build();
-          if (response.session_id != 0) remove_unchanged(response.responses);
+          if (response.session_id != 0 || may_omit) remove_unchanged(response.responses);
           Encoded encoded = encode(response, version);
           keep_until_sent(encoded.body, std::move(lease));
           return encoded;

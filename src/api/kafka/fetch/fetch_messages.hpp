@@ -23,6 +23,8 @@ struct FetchPartition {
   bool is_quiet = false;
   // The client knows the following offsets from an earlier response of its fetch session.
   bool is_unchanged = false;
+  // A follower leaves the partition out of this response, because its end is not confirmed.
+  bool is_omitted = false;
   std::int64_t log_start_offset = -1;
   std::int64_t high_watermark = -1;
   std::int64_t last_stable_offset = -1;

@@ -122,6 +122,8 @@ void FetchSession::on_response(std::vector<FetchTopic>& topics) {
     std::vector<Partition>& known = topics_.at(key);
     std::vector<std::int32_t> active;
     for (FetchPartition& result : topic.partitions) {
+      if (!result.is_quiet) active.push_back(result.partition_index);
+      if (result.is_omitted) continue;
       Partition& told = *std::ranges::lower_bound(known, result.partition_index, {}, &Partition::index);
       const bool has_error = result.error_code != Code::none;
       result.is_unchanged = !is_full && !has_error && result.preferred_read_replica < 0 &&
@@ -132,7 +134,6 @@ void FetchSession::on_response(std::vector<FetchTopic>& topics) {
       told.high_watermark = has_error ? -1 : result.high_watermark;
       told.last_stable_offset = result.last_stable_offset;
       told.log_start_offset = result.log_start_offset;
-      if (!result.is_quiet) active.push_back(result.partition_index);
     }
     if (!active.empty()) active_.emplace(std::move(key), std::move(active));
   }
@@ -141,7 +142,7 @@ void FetchSession::on_response(std::vector<FetchTopic>& topics) {
 void remove_unchanged(std::vector<FetchTopic>& topics) {
   for (FetchTopic& topic : topics) {
     std::erase_if(topic.partitions, [](const FetchPartition& partition) {
-      return partition.is_unchanged && partition.records.all.empty();
+      return partition.is_omitted || (partition.is_unchanged && partition.records.all.empty());
     });
   }
   std::erase_if(topics, [](const FetchTopic& topic) { return topic.partitions.empty(); });

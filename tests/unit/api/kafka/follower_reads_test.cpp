@@ -30,6 +30,7 @@ struct Follower : FakeNode {
 class KafkaFollowerReads : public KafkaFixture {
  protected:
   struct Outcome {
+    std::int32_t partitions = 0;
     Code error = Code::unknown_server_error;
     std::int64_t high_watermark = -1;
     std::int32_t preferred_replica = -1;
@@ -61,8 +62,9 @@ class KafkaFollowerReads : public KafkaFixture {
     io.constant(std::int16_t{0});
     io.constant(0);
     io.constant(std::string_view());
-    io.constant(std::int64_t{0});
     Outcome first;
+    io.field(first.partitions);
+    io.constant(0);
     io.field(first.error);
     io.field(first.high_watermark);
     for (int skipped = 0; skipped < 5; ++skipped) io.constant(0);
@@ -95,6 +97,25 @@ TEST_F(KafkaFollowerReads, ABacklogIsConfirmedOnlyWhereItEnds) {
   fetch(10);
   confirm_with(1);
   EXPECT_EQ(outcome().high_watermark, 16);
+}
+
+// One idle partition made each response of a replay wait for a round trip to the leader.
+TEST_F(KafkaFollowerReads, ABacklogBesideAnIdlePartitionWaitsOnlyForSomeConfirmations) {
+  // This is version 3 of ApiVersions, with the name and the version of the client's software.
+  send(18, 3, std::string("\0\x0blibrdkafka\x07", 13) + "2.16.0" + '\0');
+  receive();
+  commit(100);
+  fetch(0, 2);
+  run_until([&] { return !topics_.confirmations.empty(); });
+  const auto slow_until = std::chrono::steady_clock::now() + std::chrono::seconds(1);
+  run_until([&] { return std::chrono::steady_clock::now() >= slow_until; });
+  confirm_with(0);
+  EXPECT_EQ(outcome().partitions, 2);
+  fetch(10, 2);
+  EXPECT_EQ(outcome().partitions, 1);
+  fetch(90, 2);
+  confirm_with(0);
+  EXPECT_EQ(outcome().partitions, 2);
 }
 
 TEST_F(KafkaFollowerReads, AQuietPartitionShowsWhatTheConfirmationHasBrought) {

@@ -170,7 +170,7 @@ TEST_F(Rules, TheMemberForWhichConsumersAreLimitedIsNamed) {
 }
 
 TEST_F(Rules, AFullUplinkIsANoteAndNoProblem) {
-  EXPECT_THAT(report().json(0), Not(HasSubstr("notes")));
+  EXPECT_THAT(report().json(0), Not(HasSubstr("note")));
   facts.vitals.could_spread_consumers = true;
   EXPECT_EQ(found(1h), "");
   EXPECT_THAT(report().json(0), HasSubstr("--spread-consumers auto"));
