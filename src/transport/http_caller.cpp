@@ -80,16 +80,15 @@ asio::awaitable<Result<HttpResponseParser>> HttpCaller::call(Request request) {
 }
 
 std::string HttpCaller::route_text(const Proxy* route) {
-  return route == nullptr
-             ? ""
-             : "through the proxy " + to_string(route->address) + " of " + route->variable + ", ";
+  if (route == nullptr) return {};
+  return "through the proxy " + to_string(route->address) + " of " + route->variable + ", ";
 }
 
 // The selected route comes first, and the other one replaces it only by succeeding (LI16). A route that was only slow
 // gets a second turn with the full time.
 asio::awaitable<Result<HttpResponseParser>> HttpCaller::call_by_either(const Proxy* proxy,
                                                                        const Request* request) {
-  const SelectedRoute selected = selected_route(server_);
+  std::atomic<SelectedRoute>& selected = selected_route(server_);
   std::array<RouteAttempt, 2> attempts;
   attempts.at(selected == SelectedRoute::proxy ? 0 : 1).route = proxy;
   RouteAttempt& first = attempts.front();
@@ -106,8 +105,7 @@ asio::awaitable<Result<HttpResponseParser>> HttpCaller::call_by_either(const Pro
     attempt.outcome = co_await call_by(attempt.route, within, request);
     attempt.was_cut_short = is_late_ && !has_sent_ && within < server_reached_within && !is_only_probed;
     const std::optional<Objection> objection = attempt.objection(*request);
-    if (!objection)
-      selected_route(server_) = attempt.route == proxy ? SelectedRoute::proxy : SelectedRoute::direct;
+    if (!objection) selected = attempt.route == proxy ? SelectedRoute::proxy : SelectedRoute::direct;
     if (!objection || objection->holds_on_any_route) {
       response_route_ = attempt.route;
       co_return std::move(attempt.outcome);
@@ -118,10 +116,8 @@ asio::awaitable<Result<HttpResponseParser>> HttpCaller::call_by_either(const Pro
     if (has_sent_ && attempt.status() != status_forbidden && is_final) break;
   }
   response_route_ = first.route;
-  const std::string other_problem =
-      other.problem.empty()
-          ? ""
-          : "; " + (other.route == nullptr ? "directly, " : route_text(other.route)) + other.problem;
+  const std::string other_route = other.route == nullptr ? "directly, " : route_text(other.route);
+  const std::string other_problem = other.problem.empty() ? "" : "; " + other_route + other.problem;
   if (first.status() < 300 && (first.status() == 0 || first.route != nullptr))
     co_return failure(std::errc::host_unreachable, route_text(first.route) + first.problem + other_problem);
   if (other.route != nullptr && other.status() == 0) unreached_proxy_ = other_problem;

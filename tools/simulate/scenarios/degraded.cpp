@@ -71,7 +71,7 @@ void a_successor_that_commits_stays(const Life& life) {
   }
   cluster.run_for(rounds(70));
   stage.expect(stage.changes_since(start) == 1, "exactly one successor is tried");
-  // That successor's entries now reach nobody.
+  // The successor's entries now reach nobody.
   const NodeId second = stage.steady_leader(0);
   stage.expect(second != first, "the first leader has given up");
   drop_large_packets_of(stage, second);
