@@ -11,9 +11,10 @@
 #include "node/options/bucket_flags.hpp"
 #include "node/options/data_flag.hpp"
 #include "node/options/dev_variable.hpp"
+#include "node/options/help_sections.hpp"
 #include "node/options/list_readers.hpp"
+#include "node/options/no_env_flag.hpp"
 #include "protocol/limits.hpp"
-#include "settings/arguments.hpp"
 #include "settings/credentials.hpp"
 #include "settings/plain_text.hpp"
 #include "settings/readers.hpp"
@@ -37,7 +38,7 @@ constexpr std::uint64_t retain_bytes_min = storage::LogOptions::usual_segment_by
 struct Raw {
   Options options;
   BucketFlags bucket;
-  bool no_env = false;
+  NoEnvFlag no_env;
   std::vector<std::string> clusterip;
   std::optional<std::uint16_t> port;
   std::string bind;
@@ -124,10 +125,7 @@ void define_joining(std::vector<settings::Flag>& flags, Raw& raw) {
   flags.push_back({.names = "--makeMasterOnError",
                    .help = "start a new cluster if no member can be reached",
                    .reader = settings::into_switch(raw.options.make_master_on_error)});
-  flags.push_back({.names = "--no-env",
-                   .help = "ignore the BELLWETHER_ variables, such as those of a real cluster in this shell",
-                   .reader = settings::into_switch(raw.no_env),
-                   .is_for_command_line_only = true});
+  flags.push_back(raw.no_env.flag());
   flags.push_back({.names = "--bind",
                    .value = "ADDR",
                    .usual = "127.0.0.1",
@@ -383,31 +381,6 @@ void define_diagnostics(std::vector<settings::Flag>& flags, Raw& raw) {
                    .reader = settings::into_path(raw.options.config_file)});
 }
 
-std::vector<settings::HelpSection> help_sections() {
-  return {
-      {"Starting and joining",
-       {"--dev", "--makeMasterOnError", "--clusterip", "--join-timeout", "--data-dir", "--config",
-        "--no-env"}},
-      {"Addresses",
-       {"--myport", "--bind", "--advertise", "--advertise-outside", "--inside", "--name", "--rack"}},
-      {"Topics and retention",
-       {"--retain-bytes", "--retain-age", "--replay-bytes", "--default-partitions", "--default-retention",
-        "--default-retention-bytes", "--no-new-topics", "--rebalance-delay", "--consumer-session-timeout",
-        "--spread-consumers", "--syslog-topic"}},
-      {"Continuous backup",
-       {"--bucket", "--bucket-key", "--bucket-credentials", "--bucket-profile", "--bucket-region",
-        "--bucket-history", "--bucket-verify-bytes"}},
-      {"Key-value store and services",
-       {"--store-bytes", "--session-ttl-min", "--check-hosts", "--datacenter"}},
-      {"DNS", {"--dns-from", "--dns-port", "--dns-domain", "--dns-ttl"}},
-      {"TLS and authentication", {"--secret", "--allow-open", "--logins", "--certificate", "--syslog-from"}},
-      {"Membership and leader election",
-       {"--priority", "--heartbeat", "--learner", "--rejoin", "--evict-after", "--no-pacing",
-        "--leave-on-terminate"}},
-      {"Diagnostics",
-       {"--quiet", "--log-level", "--log-format", "--log-file", "--traces", "--traces-headers"}}};
-}
-
 settings::Command define(Raw& raw) {
   settings::Command node{
       .name = "bellwether-node",
@@ -585,29 +558,13 @@ Options derive(Raw raw, const settings::Environment& environment) {
   return options;
 }
 
-// --no-env is read ahead of the other flags, because it decides where their values come from.
-settings::Environment environment_to_use(const settings::Command& node,
-                                         const std::vector<std::string>& arguments,
-                                         settings::Environment environment, const Raw& raw) {
-  const auto typed = settings::parse_arguments(node, arguments);
-  for (std::size_t at = 0; typed && at < node.flags.size(); ++at) {
-    if (node.flags[at].names != "--no-env") continue;
-    // read_settings() reports an invalid value.
-    for (const std::string& value : typed->values[at]) static_cast<void>(node.flags[at].reader.take(value));
-  }
-  if (raw.no_env)
-    std::erase_if(environment,
-                  [](const auto& variable) { return variable.first.starts_with("BELLWETHER_"); });
-  return environment;
-}
-
 }  // namespace
 
 std::variant<Options, EarlyExit> parse_options(const std::vector<std::string>& arguments,
                                                const settings::Environment& all_variables) try {
   Raw raw;
   const settings::Command node = define(raw);
-  const settings::Environment environment = environment_to_use(node, arguments, all_variables, raw);
+  const settings::Environment environment = raw.no_env.apply(node, arguments, all_variables);
   settings::Outcome outcome = settings::read_settings(node, arguments, environment);
   if (outcome.exit) return *std::move(outcome.exit);
   raw.options.warnings = std::move(outcome.warnings);
