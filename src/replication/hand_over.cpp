@@ -9,6 +9,8 @@ namespace {
 
 constexpr std::uint64_t preferred_rounds_min = 3;  // H3
 constexpr std::uint64_t blocked_rounds_max = 10;
+constexpr std::uint64_t successor_blocked_rounds_max = 100;
+constexpr std::uint64_t alive_within_heartbeats = 30;
 
 }  // namespace
 
@@ -151,12 +153,13 @@ NodeId HandOver::successor_for_room() {
 // if the others are no majority without it, because its successor would need the same links. Unstable voters do not
 // count, or the leadership would keep rotating in a network that is bad for all.
 bool HandOver::count_blocked_round() {
-  // If the last leader has failed although it is alive, the whole network may be bad. Its successor stays while it commits.
-  if (core_.peer(predecessor_).stability.has_failed() && core_.answers(predecessor_) &&
-      core_.log.decided() > replicator_.decided_at_round()) {
-    blockage_ = 0;
-    return false;
-  }
+  // If the last leader has failed although it is alive, the whole network may be bad. Its successor stays while it
+  // commits, which can take seconds for one large entry.
+  const PeerFacts& former = core_.peer(predecessor_);
+  const bool is_successor =
+      former.stability.has_failed() &&
+      former.silent_heartbeats.value_or(alive_within_heartbeats) < alive_within_heartbeats;
+  if (is_successor && core_.log.decided() > replicator_.decided_at_round()) blockage_ = 0;
   std::size_t electors = 0;
   std::size_t reached = 1;
   for (const NodeId voter : core_.config().voters()) {
@@ -170,7 +173,7 @@ bool HandOver::count_blocked_round() {
   } else if (blockage_ > 0) {
     --blockage_;
   }
-  return blockage_ >= 2 * blocked_rounds_max;
+  return blockage_ >= 2 * (is_successor ? successor_blocked_rounds_max : blocked_rounds_max);
 }
 
 // H3. A voter of higher priority gets the leadership back once it could have led for a few rounds in a row.

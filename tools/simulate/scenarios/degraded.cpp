@@ -61,21 +61,24 @@ void a_successor_that_commits_stays(const Life& life) {
   const NodeId first = stage.steady_leader(0);
   stage.run_without_election(5);
   const Ticks start = cluster.now();
-  // Small entries follow each other so closely that one is always uncommitted.
-  stage.flood.has_small_entries = true;
-  produce_steadily(stage);
+  // An entry is always uncommitted, and the large ones are committed more than a second apart.
+  const bool has_large_entries = life.seed % 2 == 1;
+  stage.flood.has_small_entries = !has_large_entries;
+  stage.flood.batch_bytes = has_large_entries ? scaled_mib : scaled_mib / 20;
+  stage.flood.pause = rounds(0.1);
   for (const NodeId id : cluster.ids()) {
     cluster.machine(id).slowness = 10;
+    if (has_large_entries) stage.set_link(id, scaled_mbit(10));
     for (const NodeId peer : stage.others(id))
       cluster.step(id, [peer](replication::Replica& core) { core.on_link_stuck(peer, true); });
   }
-  cluster.run_for(rounds(70));
+  cluster.run_for(rounds(has_large_entries ? 250 : 70));
   stage.expect(stage.changes_since(start) == 1, "exactly one successor is tried");
   // The successor's entries now reach nobody.
   const NodeId second = stage.steady_leader(0);
   stage.expect(second != first, "the first leader has given up");
   drop_large_packets_of(stage, second);
-  stage.expect(stage.next_leader(25) != second, "a successor that commits nothing gives up");
+  stage.expect(stage.next_leader(200) != second, "a successor that commits nothing gives up");
 }
 
 // Syncs of 300 ms at one follower made a steady producer wait for seconds.
