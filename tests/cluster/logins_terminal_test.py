@@ -148,7 +148,8 @@ class TerminalLogins(LoginsTest):
         self.issuer.routes["/token"] = lambda form: (
             (401, {"error": "invalid_client"}) if "code" in form else self.issue(form))
         fields = {"code": "c", "code_verifier": "v" * 43, "redirect_uri": f"https://{self.node.address}/"}
-        command = ["curl", "-sk", "--noproxy", "*", "--json", json.dumps(fields), f"https://{self.node.address}/v1/login"]
+        command = ["curl", "-sk", "--noproxy", "*", "--json", json.dumps(fields),
+                   f"https://{self.node.address}/v1/login"]
         until(lambda: b"invalid_client" in subprocess.check_output(command), "the dashboard's login is refused")
         self.log_in()
         self.assertIn(b"invalid_client", self.problems())

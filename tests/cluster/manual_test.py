@@ -137,7 +137,8 @@ class Manual(unittest.TestCase):
         if shutil.which("bellwether-node", path=path):
             self.skipTest("bellwether-node is installed on this machine")
         self.assertEqual(1, self.run_script(steps_of(QUICK_START)[0].commands, path))
-        self.assertRegex((self.folder / "stderr").read_text(), "(?s)bellwether-node: command not found.+gave up after 10")
+        self.assertRegex((self.folder / "stderr").read_text(),
+                         "(?s)bellwether-node: command not found.+gave up after 10")
 
     def test_no_page_hides_a_failure_or_needs_unusual_shell(self) -> None:
         for page in (TOP / "README.md", *(TOP / "docs").glob("*.md")):
