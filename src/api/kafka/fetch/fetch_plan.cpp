@@ -108,7 +108,11 @@ class FetchPlanner {
   }
 
   Code validate_partition(const state::Topic* topic, FetchPartition& partition) {
-    if (role_ == FetchRole::other_follower) return redirect(partition, topics_.leadership().leader);
+    if (role_ == FetchRole::other_follower) {
+      // An earlier plan of this request may have set an end that was then not confirmed.
+      partition.high_watermark = partition.last_stable_offset = -1;
+      return redirect(partition, topics_.leadership().leader);
+    }
     const auto id = find_partition(topic, partition.partition_index);
     if (!id) return Code::unknown_topic_or_partition;
     const bool redirects = replicas_.is_by_rack && moves(*id);
