@@ -36,6 +36,8 @@ tl::unexpected<Error> provider_is_unreachable() {
       "says why");
 }
 
+bool blames_client(const std::string& refusal) { return refusal.find(R"(_client")") != std::string::npos; }
+
 std::string describe_failure(const KeySource& source) {
   const bool has_keys = !source.provider().keys->keys.empty();
   return "the identity provider " + source.provider().settings->label + " fails: " + source.failure() +
@@ -130,7 +132,8 @@ std::vector<access::Logins::Failure> LoginService::failures() const {
     const bool lacks_endpoints = (provider.dashboard || provider.terminal) && !source->endpoints();
     std::string token_failure;
     for (const auto& [client, last] : token_outcomes_) {
-      if (token_failure.empty() && client != TokenClient::borrowed && last.label == label &&
+      const bool is_expected = client == TokenClient::borrowed && blames_client(last.failure);
+      if (token_failure.empty() && !is_expected && last.label == label &&
           Clock::now() < last.at + token_failure_reported_for)
         token_failure = last.failure;
     }
@@ -307,8 +310,7 @@ void LoginService::request_tokens(const TokenRequest& request, std::function<voi
     --token_requests_in_flight_;
     const bool is_deferred = !tokens && access::is_deferred(tokens.error());
     // A wrong or expired client secret is the operator's problem, unlike other refusals.
-    const bool has_failed =
-        is_deferred || (!tokens && tokens.error().what.find(R"(_client")") != std::string::npos);
+    const bool has_failed = is_deferred || (!tokens && blames_client(tokens.error().what));
     const std::string failure = has_failed ? tokens.error().what : "";
     const TokenOutcome last = std::exchange(token_outcomes_[client], {label, failure, Clock::now()});
     if (has_failed && last.failure != failure)
