@@ -97,11 +97,20 @@ void Core::count_silence() {
 // A node that hears no majority cannot tell who has failed (H4).
 void Core::count_failures() {
   const bool hears_majority = answering_voters().size() >= config().majority();
+  heartbeats_without_majority = hears_majority ? 0 : heartbeats_without_majority + round_heartbeats;
+  // A few lost heartbeats are no outage, or a lossy network would keep a dead member for ever.
+  const bool is_outage = heartbeats_without_majority >= Stability::failure_heartbeats_min;
+  if (hears_majority) heartbeats_since_outage += round_heartbeats;
+  if (is_outage) heartbeats_since_outage = 0;
   for (auto& [id, facts] : peers) {
     if (bully.has_answered(id)) facts.stability.on_healthy(round_heartbeats);
     if (facts.silent_heartbeats.value_or(0) < Stability::failure_heartbeats_min) continue;
     hears_majority ? facts.stability.on_failure() : facts.stability.excuse_outage();
   }
+}
+
+std::uint64_t Core::silence_since_outage(NodeId member) const {
+  return std::min(peer(member).silent_heartbeats.value_or(0), heartbeats_since_outage);
 }
 
 // A member of an older release counts as agreeing with this one. One that misses a round counts with its last

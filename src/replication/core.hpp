@@ -55,6 +55,9 @@ struct Core {
   // The running round has lasted so many heartbeats, the running one included.
   std::uint64_t round_heartbeats = 1;
   std::map<NodeId, PeerFacts> peers;
+  // These two count since this node last heard a majority, and since the end of its last outage.
+  std::uint64_t heartbeats_without_majority = 0;
+  std::uint64_t heartbeats_since_outage = 0;
   Replacements replacements{options.self, is_voter()};
   MemberLevels levels;
   // What the runtime decodes at the moment. Nothing else is fetched meanwhile, which bounds the memory. The ballot is the one
@@ -88,6 +91,8 @@ struct Core {
   bool reaches_majority(NodeId member) const;  // as far as it is known
   void count_silence();                        // at the end of a round
   void count_failures();
+  // Returns the member's silence since this node's last outage, during which it could not tell who had failed (G7).
+  std::uint64_t silence_since_outage(NodeId member) const;
   // Is called once in a heartbeat. Tells the operator when the disk stalls, and how long that took when it goes on.
   void follow_disk();
   bool disk_stalled() const { return journal.stalled_rounds() >= stalled_after_rounds; }

@@ -155,7 +155,7 @@ bool Membership::is_ready_to_vote(NodeId id, const state::Member& member) const 
 }
 
 std::optional<Change> Membership::eviction(NodeId member) const {
-  const std::uint64_t silent = core_.peer(member).silent_heartbeats.value_or(0);
+  const std::uint64_t silent = core_.silence_since_outage(member);
   const std::uint64_t limit = core_.options.evict_rounds;
   if (limit == 0 || silent < limit) return std::nullopt;
   if (core_.config().is_voter(member) && !majority_answers_without(member)) return std::nullopt;
@@ -169,9 +169,8 @@ std::optional<Change> Membership::eviction(NodeId member) const {
 std::optional<Change> Membership::demotion(NodeId id, const state::Member& member) const {
   constexpr std::size_t remaining_voters_min = 3;
   const state::Members& config = core_.config();
-  const auto silent = core_.peer(id).silent_heartbeats;
-  if (!member.votes || config.voters().size() <= remaining_voters_min || !silent ||
-      *silent * core_.options.heartbeat < core_.options.demote_after)
+  if (!member.votes || config.voters().size() <= remaining_voters_min ||
+      core_.silence_since_outage(id) * core_.options.heartbeat < core_.options.demote_after)
     return std::nullopt;
   const bool blocks_newcomer = config.voters().size() >= limits::voters_max &&
                                std::ranges::any_of(config.all(), [this](const auto& other) {

@@ -118,6 +118,23 @@ void a_silent_majority_is_not_evicted(const Life& life) {
   stage.expect_progress(10);
 }
 
+// G7: a member that returned shortly after the others was removed at once, because the outage counted as its silence.
+void an_outage_is_no_silence_of_one_member(const Life& life) {
+  Shape shape = shape_of(life, 3);
+  shape.evict_rounds = 30;
+  Stage stage(shape);
+  const NodeId leader = stage.steady_leader();
+  const auto others = stage.others(leader);
+  stage.cluster.connect_only({{leader}, {others[0]}, {others[1]}});
+  stage.cluster.run_for(rounds(40));
+  stage.cluster.connect_only({{leader, others[0]}, {others[1]}});
+  stage.cluster.run_for(rounds(20));
+  const auto is_member = [&] { return stage.replica(leader).tail_state().members().has(others[1]); };
+  stage.expect(is_member(), "the late member stays");
+  stage.cluster.run_for(rounds(40));
+  stage.expect(!is_member(), "the member is evicted after its own silence");
+}
+
 // E2: a voter that sees nobody but learners is not connected to a majority.
 void learners_make_no_quorum(const Life& life) {
   Shape shape = shape_of(life, 3);
@@ -190,6 +207,8 @@ std::vector<Scenario> rule_scenarios() {
       {"removal-after-death", "", "a removal does not count a voter that has just died",
        a_removal_does_not_count_a_voter_that_has_just_died},
       {"silent-majority", "", "a silent majority is not evicted", a_silent_majority_is_not_evicted},
+      {"late-after-outage", "", "an outage is no silence of one member",
+       an_outage_is_no_silence_of_one_member},
       {"learners-alone", "", "learners make no quorum", learners_make_no_quorum},
       {"false-take-over", "", "a take-over of an older ballot, and one at a learner, change nothing",
        a_take_over_of_an_older_ballot_and_one_at_a_learner_change_nothing},
