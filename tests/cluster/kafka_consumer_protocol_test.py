@@ -139,6 +139,22 @@ class ConsumerProtocol(BackupTest):
         self.assertEqual(UNKNOWN_MEMBER_ID, after.heartbeat()["error"])
         self.consumer("after", instance="one").wait_for(4)
 
+    def test_a_member_that_a_restore_has_fenced_cannot_commit_its_old_position(self) -> None:
+        """Java's consumer committed it with the epoch -1, and then skipped new messages."""
+        self.start()
+        member = self.consumer("old").wait_for(4)
+        self.assertEqual(0, commit(self.kafka, log="orders", offset=0, version=9, **member.name))
+        self.back_up()
+        self.leader.kill()
+        self.restore()
+        member.kafka = self.connect()
+        self.assertEqual(UNKNOWN_MEMBER_ID, member.heartbeat()["error"])
+        fenced = {**member.name, "generation": -1}
+        self.assertEqual(UNKNOWN_MEMBER_ID, commit(self.kafka, log="orders", offset=5, version=9, **fenced))
+        self.assertEqual({("orders", 0): 0}, places(self.kafka, "billing"))
+        member = self.consumer("old").wait_for(4)
+        self.assertEqual(0, commit(self.kafka, log="orders", offset=2, version=9, **member.name))
+
     @with_apache_kafka
     def test_the_tools_of_kafka_describe_reset_and_delete_a_group(self) -> None:
         def tool(name: str, words: str) -> str:

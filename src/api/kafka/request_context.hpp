@@ -71,6 +71,8 @@ struct Client {
   std::weak_ptr<CommitQueue> commits;
   // At these times the client has last committed offsets for groups of which it is no member.
   std::map<std::string, std::chrono::steady_clock::time_point> commits_from_outside;
+  // A restored cluster has told this group's member that it is unknown, and the member has not joined again (GC4).
+  std::optional<std::pair<std::string, std::string>> fenced_member;
 
   // The first ShareFetch or ShareAcknowledge creates this state, and `on_closed` ends its sessions (QU9).
   std::shared_ptr<ShareWorker> worker;

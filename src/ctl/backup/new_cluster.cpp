@@ -70,7 +70,9 @@ std::string advice_for_applications(const state::Topics& topics, const std::vect
       "  - check other state that is newer than this data, such as Flink's checkpoints or a sink's database\n"
       "  - reset a consumer that stores its own offsets if it has read beyond the skipped ones "
       "(--skip-offsets), or it\n"
-      "    misses messages; that includes offsets from an earlier restore or recovery\n";
+      "    misses messages; that includes offsets from an earlier restore or recovery\n"
+      "  - start producers only after the consumers have reconnected, or a consumer may miss messages\n"
+      "    if it uses assign(), or if its group has no offset in this data\n";
   if (std::ranges::any_of(skips, [](Offset skip) { return skip >= large_skip; }))
     text +=
         "  - the gap is large: run Spark once without maxOffsetsPerTrigger, and give Faust 65 MB for each "

@@ -52,6 +52,8 @@ ClassicGroup::ClassicGroup(GroupEnvironment& environment, const state::GroupAssi
   protocol_type_ = stored->protocol_type;
   if (stored->members == 0) return;
   GroupMetadata group = decode_group_metadata(stored->encoded_members).value_or(GroupMetadata());
+  // Members from before a restore have positions in the lost log. When they rejoin, they resume at the committed offsets.
+  if (group.restored_as != environment_.restored_as) group = {};
   last_metadata_ = group;
   last_metadata_bytes_ = stored->encoded_members.size();
   protocol_name_ = std::move(group.protocol_name);
@@ -538,6 +540,7 @@ void ClassicGroup::rewrite() {
 std::optional<ClassicGroup::Write> ClassicGroup::take_write() {
   if (generation_in_flight_ || !next_write_) return std::nullopt;
   GroupMetadata& group = last_metadata_;
+  group.restored_as = environment_.restored_as;
   liveness_.record(environment_.now);
   for (MemberMetadata& member : group.members) {
     if (member.silent_ms != MemberMetadata::removed)

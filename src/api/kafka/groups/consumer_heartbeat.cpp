@@ -71,6 +71,7 @@ class ConsumerHeartbeat : public std::enable_shared_from_this<ConsumerHeartbeat>
         regex = group->outdated_regex(request_.member.member_id, hash_of_permissions(context_->grant()));
       if (!regex.empty()) return match(std::move(regex));
     }
+    is_of_restored_cluster_ = coordinator->is_of_restored_cluster();
     coordinator->heartbeat(
         group_store, request_,
         std::bind_front(&ConsumerHeartbeat::respond, shared_from_this(), topics_.leadership()));
@@ -105,6 +106,12 @@ class ConsumerHeartbeat : public std::enable_shared_from_this<ConsumerHeartbeat>
 
   // The errors about instance ids are fatal for a consumer, so a leader that was deposed must not give them (KA11).
   void respond(const service::TopicService::Leadership& leadership, ConsumerHeartbeatResponse response) {
+    auto& fenced = context_->client().fenced_member;
+    if (request_.member_epoch <= 0) {
+      fenced.reset();
+    } else if (is_of_restored_cluster_ && response.error_code == Code::unknown_member_id) {
+      fenced.emplace(request_.group_id, request_.member.member_id);
+    }
     if (response.error_code != Code::fenced_instance_id &&
         response.error_code != Code::unreleased_instance_id)
       return context_->respond(std::move(response));
@@ -119,6 +126,7 @@ class ConsumerHeartbeat : public std::enable_shared_from_this<ConsumerHeartbeat>
   const ContextPtr context_;
   service::TopicService& topics_ = *context_->service().logs();
   ConsumerHeartbeatRequest request_;
+  bool is_of_restored_cluster_ = false;
 };
 
 }  // namespace

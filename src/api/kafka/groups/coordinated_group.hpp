@@ -29,6 +29,8 @@ struct GroupEnvironment {
   // together share one rebalance.
   std::uint64_t initial_rebalance_delay_ms = 0;
   CountPartitions count_partitions = {};
+  // This is the id of a cluster that was restored or recovered, and empty in any other.
+  std::string restored_as = {};
   // Classic groups do not use the next five.
   std::string cluster_id = {};
   // Clients still have the epochs that a restore has lost, so a group's epochs begin here (GC4).

@@ -98,6 +98,7 @@ class Coordinator {
   }
 
   std::uint32_t epoch() const { return epoch_; }
+  bool is_of_restored_cluster() const { return !environment_.restored_as.empty(); }
   bool has_groups() const { return !groups_.empty(); }
 
   // The caller passes only time for which a majority has confirmed this leader. A long pause counts as a

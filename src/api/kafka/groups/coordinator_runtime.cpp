@@ -241,6 +241,7 @@ void CoordinatorRuntime::start_coordinator(std::uint32_t epoch) {
       .make_id = make_id,
       .initial_rebalance_delay_ms = static_cast<std::uint64_t>(initial_rebalance_delay_.count()),
       .count_partitions = count_partitions,
+      .restored_as = status.former.empty() ? "" : status.cluster,
       .cluster_id = status.cluster,
       .first_group_epoch = first_group_epoch(status.former.size(), epoch),
       .consumer_session_ms = static_cast<std::int32_t>(consumer_session_timeout_.count()),

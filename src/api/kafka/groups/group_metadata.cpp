@@ -36,7 +36,10 @@ std::string encode_group_metadata(GroupMetadata metadata) {
   append(std::int16_t{group_metadata_version}, metadata.protocol_name, metadata.leader,
          static_cast<std::int32_t>(metadata.members.size()));
   for (MemberMetadata& member : metadata.members) append(member);
-  if (std::ranges::any_of(silences, [](std::int32_t silent_ms) { return silent_ms != 0; })) append(silences);
+  if (!metadata.restored_as.empty())
+    append(silences, metadata.restored_as);
+  else if (std::ranges::any_of(silences, [](std::int32_t silent_ms) { return silent_ms != 0; }))
+    append(silences);
   return bytes;
 }
 
@@ -52,6 +55,7 @@ std::optional<GroupMetadata> decode_group_metadata(std::string_view bytes) {
   if (!io.error().empty()) return std::nullopt;
   std::vector<std::int32_t> silences;
   if (!io.rest().empty()) io.field(silences);
+  if (!io.rest().empty()) io.field(metadata.restored_as);
   silences.resize(metadata.members.size());
   for (std::size_t i = 0; i < silences.size(); ++i)
     metadata.members[i].silent_ms = std::max(silences[i], MemberMetadata::removed);

@@ -3,7 +3,8 @@
 //
 // The format uses the primitive types of Kafka's protocol and is not flexible: i16 version (0), string
 // protocol_name, string leader, and an array of MemberMetadata. If any member is silent or removed, an array
-// of i32 follows with each member's `silent_ms`. Earlier releases stop reading before that array.
+// of i32 follows with each member's `silent_ms`. In a restored or recovered cluster that array is always there, and the
+// cluster's id follows it as a string. Earlier releases stop reading before what they do not know.
 #pragma once
 
 #include <cstdint>
@@ -49,6 +50,8 @@ struct GroupMetadata {
   std::string leader;
   // The members are sorted by member_id.
   std::vector<MemberMetadata> members;
+  // This is GroupEnvironment::restored_as at the time of the write.
+  std::string restored_as = {};
 
   // Returns false if there is no such member.
   bool mark_removed(std::string_view member_id);

@@ -329,6 +329,10 @@ void commit_offsets(const RuntimePtr& runtime, const ContextPtr& context,
 void queue_commit(const RuntimePtr& runtime, const ContextPtr& context, OffsetCommitRequest request) {
   if (exceeds_cluster_size(request.topics))
     return respond_to_commit(context, std::move(request), {}, Code::invalid_commit_offset_size);
+  // Java's fenced consumer forgets its epoch before its positions, which may belong to a log that a restore has lost.
+  if (const auto& fenced = context->client().fenced_member;
+      fenced && fenced->first == request.group_id && fenced->second == request.member.member_id)
+    return respond_to_commit(context, std::move(request), {}, Code::unknown_member_id);
   auto queue = context->client().commits.lock();
   if (!queue) queue = std::make_shared<CommitQueue>(std::bind_front(&commit_offsets<MergedCommit>, runtime));
   context->client().commits = queue;

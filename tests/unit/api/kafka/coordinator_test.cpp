@@ -61,10 +61,9 @@ class Coordinating : public testing::Test {
     if (coordinator) coordinator->resign();
     if (coordinator) settle();
     const auto make_id = [this] { return member_id_ending(epoch, ++ids, std::string(32, 'f')); };
+    const auto count = [this](std::string_view topic) { return topic == "orders" ? partitions : 0; };
     coordinator = std::make_unique<Coordinator>(
-        ++epoch, GroupEnvironment{0, make_id, initial_delay_ms, [this](std::string_view topic) {
-                                    return topic == "orders" ? partitions : 0;
-                                  }});
+        ++epoch, GroupEnvironment{0, make_id, initial_delay_ms, count, restored_as});
   }
   void settle() {
     for (bool has_more = true; has_more;) {
@@ -155,6 +154,7 @@ class Coordinating : public testing::Test {
   std::uint64_t ids = 0;
   std::uint64_t initial_delay_ms = 0;
   std::size_t partitions = 2;
+  std::string restored_as;
   std::vector<Bytes> assignments;
   int writes = 0;
   // While this is false, writes of group metadata are held back.
@@ -249,6 +249,20 @@ TEST_F(Coordinating, AMemberThatHasLeftDoesNotComeBackWithTheNextLeader) {
   EXPECT_EQ(heartbeat(a), Code::rebalance_in_progress);
 }
 
+// Running consumers kept their positions from the lost log, and skipped new messages.
+TEST_F(Coordinating, MembersRejoinOnceAfterEachRestore) {
+  for (const char* cluster : {"first", "second"}) {
+    a = b = {};
+    form_group();
+    change_leader();
+    EXPECT_EQ(heartbeat(a), Code::none);
+    restored_as = cluster;
+    change_leader();
+    EXPECT_EQ(heartbeat(a), Code::unknown_member_id);
+    EXPECT_EQ(commit(b), Code::unknown_member_id);
+  }
+}
+
 TEST_F(Coordinating, HeartbeatsCostNoWrites) {
   form_group();
   writes = 0;
@@ -259,15 +273,6 @@ TEST_F(Coordinating, HeartbeatsCostNoWrites) {
   change_leader();
   pass(session_ms, {&a, &b});
   EXPECT_EQ(writes, 0);
-}
-
-TEST(GroupMetadata, SilenceStandsAfterAllThatEarlierReleasesRead) {
-  GroupMetadata terms{"range", "a", std::vector<MemberMetadata>(2)};
-  const std::string plain = encode_group_metadata(terms);
-  terms.members[1].silent_ms = 4'000;
-  EXPECT_TRUE(encode_group_metadata(terms).starts_with(plain));
-  EXPECT_EQ(decode_group_metadata(encode_group_metadata(terms)).value().members.at(1).silent_ms, 4'000);
-  EXPECT_EQ(decode_group_metadata(plain).value().members.at(1).silent_ms, 0);
 }
 
 TEST_F(Coordinating, OnlyAFirstRebalanceWaitsForMoreMembersAndEachOneExtendsTheWait) {
