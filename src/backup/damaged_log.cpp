@@ -97,11 +97,18 @@ void DamagedLog::scan_segment(std::size_t segment) {
 
 void DamagedLog::take_record(std::size_t segment, const storage::StoredRecord& record) {
   using storage::RecordKind;
+  if (const auto base = record.moves_base() ? record.base() : std::nullopt)
+    known_offsets_[base->index] = base->next_offset;
   if (const EntryPtr* entry = record.entry()) {
     take_entry(record.index(), **entry, {segment, record.position});
   } else if (record.header.kind == RecordKind::opening) {
-    if (const auto opening = storage::decode_opening(record.payload.span()))
-      written_end_ = {opening->last_ballot, opening->last};
+    const auto opening = storage::decode_opening(record.payload.span());
+    if (!opening) return;
+    written_end_ = {opening->last_ballot, opening->last};
+    known_offsets_[opening->base.index] = opening->base.next_offset;
+    // A later truncation can replace only entries that were not committed.
+    if (opening->last <= state_.applied() && ballots_.has(opening->last, opening->last_ballot))
+      known_offsets_[opening->last] = opening->next_offset;
   } else if (record.header.kind == RecordKind::install) {
     if (const auto base = record.base()) written_end_ = {base->ballot, base->index};
   } else if (record.header.kind == RecordKind::truncate) {
@@ -157,18 +164,47 @@ Result<void> DamagedLog::scan(const Progress& progress) {
                                                folder_.name() +
                                                ", so nothing can be kept: use another member or a backup");
   places_.resize(ballots_.last() - archived_);
+  if (auto followed = follow_entries(); !followed) return followed;
+  used_offsets_.finish(state_.logs(), last_seen_ms_);
+  return {};
+}
+
+Result<void> DamagedLog::follow_entries() {
+  // From each of these entries on, the readable messages are complete if they reach the state's next offset.
+  struct Start {
+    Index index;
+    Offset offset;
+    std::uint64_t counted_before;
+  };
+  // No offset after the archive is less than this one, which is enough for that proof.
+  const Offset after_archive = std::max(std::prev(known_offsets_.upper_bound(archived_))->second,
+                                        storage::offset_in(manifest_.next_offsets, messages_part));
+  std::vector<Start> starts{{archived_ + 1, after_archive, 0}};
   std::uint64_t counted = 0;
+  std::uint64_t counted_before_gap = 0;
   for (Index index = archived_ + 1; index <= ballots_.last(); ++index) {
     const EntryPtr entry = entry_at(index);
     if (index > state_.applied() && !(entry && state_.follow(index, *entry)))
       return failure(std::errc::bad_message, "entry " + std::to_string(index) + " in " + folder_.name() +
                                                  " does not follow the ones before it");
     end_ms_ = entry ? entry->time_ms : 0;
-    counted = entry ? counted + entry->message_count() : 0;
-    if (!entry) counted_from_ = index + 1;
+    if (entry) {
+      counted += entry->message_count();
+    } else {
+      counted_from_ = index + 1;
+      counted_before_gap = counted;
+    }
+    if (const auto known = known_offsets_.find(index); known != known_offsets_.end())
+      starts.push_back({index + 1, known->second, counted});
   }
-  counted_offset_ = state_.next_offset() - counted;
-  used_offsets_.finish(state_.logs(), last_seen_ms_);
+  starts.push_back(
+      {counted_from_, state_.next_offset() - (counted - counted_before_gap), counted_before_gap});
+  std::erase_if(starts, [&](const Start& start) {
+    return start.offset + (counted - start.counted_before) != state_.next_offset();
+  });
+  const Start first = std::ranges::min(starts, {}, &Start::index);
+  counted_from_ = first.index;
+  counted_offset_ = first.offset;
   return {};
 }
 

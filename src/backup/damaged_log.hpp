@@ -9,6 +9,7 @@
 #include <deque>
 #include <filesystem>
 #include <functional>
+#include <map>
 #include <optional>
 #include <vector>
 
@@ -55,6 +56,7 @@ class DamagedLog {
   void scan_segment(std::size_t segment);
   void take_record(std::size_t segment, const storage::StoredRecord& record);
   void take_entry(Index index, const Entry& entry, Place place);
+  Result<void> follow_entries();
   EntryPtr entry_at(Index index);
   Result<void> visit_packed(const storage::PackedFile& file, const VisitBatches& visit_batches);
 
@@ -72,9 +74,12 @@ class DamagedLog {
   std::deque<Place> places_;
   // The log ended here when the next record was written. That is unknown after damage.
   std::optional<replication::LogEnd> written_end_;
-  // Entries do not store the offsets of `messages`. These count back from the state, and so only to the last gap.
+  // Entries do not store the offsets of `messages`. These count back from the state, and past a gap only if a known offset
+  // proves that the gap had no such message.
   Index counted_from_ = 1;
   Offset counted_offset_ = 0;
+  // The segments' openings give the next offset of `messages` after these entries.
+  std::map<Index, Offset> known_offsets_{{0, 0}};
 
   std::uint64_t end_ms_ = 0;
   Index last_seen_ = 0;
