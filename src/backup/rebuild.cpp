@@ -194,6 +194,7 @@ Result<void> finish_rebuild(const storage::DataDirectory& directory) {
   std::error_code error;
   auto moved = fs::exists(identity, error) || error ? move_durably(identity, directory.identity_path())
                                                     : Result<void>();
+  if (moved) moved = directory.end_rejoin();
   if (moved) moved = move_durably(rebuilt / "log", directory.log_path());
   if (moved) fs::remove_all(rebuilt, error);
   return moved;

@@ -29,10 +29,11 @@ constexpr const char* what_a_rebuild_means =
 }  // namespace
 
 std::string damage_to_rebuild(const storage::DataDirectory& directory) {
-  if (const auto rejoin = directory.read_rejoin(); !rejoin || *rejoin) return "";
+  if (directory.log_moved_by_rejoin()) return "";
   const auto identity = directory.read_identity();
   if (!identity) return text_if_damage(identity.error());
-  if (!*identity || (*identity)->membership == storage::Membership::left ||
+  if (!*identity) return directory.identity_path().string() + " is missing";
+  if ((*identity)->membership == storage::Membership::left ||
       (*identity)->membership == storage::Membership::removed)
     return "";
   storage::PosixFolder folder(directory.log_path(), storage::PosixFolder::Access::read_only);

@@ -178,10 +178,17 @@ Result<void> DataDirectory::begin_rejoin(const Rejoin& rejoin) {
   return replace_text(folder, rejoin_name, encode_rejoin(rejoin));
 }
 
-Result<void> DataDirectory::end_rejoin() {
+Result<void> DataDirectory::end_rejoin() const {
+  if (const auto has_begun = is_there(path_ / rejoin_name); has_begun && !*has_begun) return {};
   PosixFolder folder(path_);
   if (auto removed = folder.remove(rejoin_name); !removed) return removed;
   return folder.sync();
+}
+
+std::optional<fs::path> DataDirectory::log_moved_by_rejoin() const {
+  const auto rejoin = read_rejoin().value_or(std::nullopt);
+  if (!rejoin || !is_there(path_ / rejoin->aside / "log").value_or(true)) return std::nullopt;
+  return path_ / rejoin->aside;
 }
 
 std::string DataDirectory::free_aside_name(NodeId old) const {

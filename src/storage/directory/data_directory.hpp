@@ -62,7 +62,10 @@ class DataDirectory {
   // A rejoin that has begun. No file tells of one before it is written; it is over when end_rejoin() returns.
   Result<std::optional<Rejoin>> read_rejoin() const;
   Result<void> begin_rejoin(const Rejoin& rejoin);
-  Result<void> end_rejoin();
+  // Does nothing if no rejoin has begun.
+  Result<void> end_rejoin() const;
+  // Returns the folder to which an unfinished rejoin has moved the old log. The log in the directory is unused then.
+  std::optional<std::filesystem::path> log_moved_by_rejoin() const;
   std::string free_aside_name(NodeId old) const;  // for the subfolder of a new rejoin
 
   // Moves the log and the identity of the old node into the subfolder of this rejoin and returns its path. It

@@ -28,11 +28,9 @@ replication::LogEnd end_of(const StableState& log) {
 }
 
 Result<Identity> identity_of_member(const DataDirectory& directory) {
-  const auto rejoin = directory.read_rejoin();
-  if (!rejoin) return tl::unexpected(rejoin.error());
-  if (*rejoin) {
-    return refused("this node is joining again as a new member (--rejoin): what is in " +
-                   directory.path().string() + " must not be a cluster of its own");
+  if (const auto aside = directory.log_moved_by_rejoin()) {
+    return refused("this node is joining again as a new member (--rejoin), and its old data is in " +
+                   aside->string() + " already: start the node, or give that folder as --data-dir");
   }
   auto identity = directory.read_identity();
   if (!identity) return tl::unexpected(std::move(identity.error()));
@@ -98,6 +96,12 @@ Result<Survivor> examine_survivor(const DataDirectory& directory, const std::str
   if (auto begun = unfinished_reset(log, *identity)) {
     survivor.is_begun = true;
     survivor.reset = *std::move(begun);
+  } else if (tail.members().voters() == std::vector{identity->id} &&
+             directory.read_rejoin().value_or(Rejoin()).has_value()) {
+    return refused(
+        name_of(identity->id) +
+        " is the only voter of its cluster, and has lost nothing. To end its unfinished --rejoin, delete " +
+        (directory.path() / "rejoin.json").string() + " and start it");
   } else {
     auto reset = replication::reset_for(log, identity->id, identity->cluster, cluster, survivor.has_archive);
     if (!reset) return tl::unexpected(std::move(reset.error()));
@@ -126,6 +130,7 @@ Result<void> force_reset(DataDirectory& directory, const Survivor& survivor, con
   auto written = write_once(directory.log_path(), options,
                             [&](const StableState& log) { return records_for(survivor, now_ms, log); });
   if (written && survivor.has_archive) written = fit_archive_of(directory);
+  if (written) written = directory.end_rejoin();
   if (!written) return written;
   Identity identity = survivor.identity;
   identity.cluster = survivor.reset.cluster;

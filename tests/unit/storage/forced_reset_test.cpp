@@ -198,10 +198,20 @@ TEST_F(ForcedReset, IsRefusedToWhoHasNotReadThatItIsAMember) {
   expect_refused("not got far enough in the log");
 }
 
-TEST_F(ForcedReset, IsRefusedWhileARejoinIsUnderWay) {
+TEST_F(ForcedReset, IsRefusedOnceARejoinHasMovedTheLog) {
   ASSERT_TRUE(directory->begin_rejoin(
       {.token = "t", .old = n2, .cluster = "owls", .contacts = {}, .aside = "aside-2-1"}));
+  std::filesystem::create_directories(directory->path() / "aside-2-1" / "log");
   expect_refused("joining again");
+}
+
+// A --rejoin that had found nobody blocked the recovery of the only copy.
+TEST_F(ForcedReset, EndsARejoinThatHasMovedNothing) {
+  ASSERT_TRUE(directory->begin_rejoin(
+      {.token = "t", .old = n2, .cluster = "owls", .contacts = {}, .aside = "aside-2-1"}));
+  recover("crows", "new key");
+  EXPECT_FALSE(directory->read_rejoin().value().has_value());
+  EXPECT_EQ(directory->read_identity().value()->cluster, "crows");
 }
 
 // The base is entry 12, and the log ends with entry 14, which is not decided.
