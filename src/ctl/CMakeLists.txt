@@ -13,6 +13,7 @@ add_executable(bellwetherctl
   cluster/local_listeners.cpp cluster/reachable_members.cpp cluster/member_status.cpp cluster/problems_view.cpp cluster/status_view.cpp cluster/watch_command.cpp
   cluster/survey.cpp cluster/wait_command.cpp cluster/watch_view.cpp
   disk/inspect_command.cpp disk/inspect_view.cpp disk/ownership.cpp disk/purge_command.cpp disk/damaged_directory.cpp disk/recover_command.cpp
+  disk/vouch_command.cpp
   jobs/guard.cpp jobs/guard_process.cpp jobs/held_key.cpp jobs/jobs_command.cpp jobs/lock_command.cpp jobs/locks.cpp jobs/memory.cpp
   jobs/process_tree.cpp jobs/signals.cpp
   keys/delete_command.cpp keys/import_command.cpp keys/key_lines.cpp keys/put_command.cpp keys/store_commands.cpp keys/watch_key_command.cpp

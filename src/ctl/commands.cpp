@@ -182,6 +182,7 @@ constexpr CommandEntry command_table[] = {
     {Command::bench, "bench", run_bench},
     {Command::inspect, "inspect", run_inspect},
     {Command::recover, "recover", run_recover},
+    {Command::vouch, "vouch", run_vouch},
     {Command::backup, "backup", run_backup},
     {Command::check, "check", run_check},
     {Command::restore, "restore", run_restore},

@@ -47,6 +47,7 @@ int run_locks(const Options& options);
 int run_jobs(const Options& options);
 int run_inspect(const Options& options);
 int run_recover(const Options& options);
+int run_vouch(const Options& options);
 int run_backup(const Options& options);
 int run_verify_bucket(const Options& options);
 int run_check(const Options& options);

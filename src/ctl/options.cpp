@@ -319,16 +319,22 @@ settings::Command define_purge(Options& options) {
   return purge;
 }
 
+// The argument may also be written as the flag that `recover` takes in the same procedures.
+settings::Flag data_directory_argument(Options& options) {
+  return {.names = "DIR",
+          .help = "the stopped node's --data-dir",
+          .reader = settings::into_path(options.directory),
+          .is_required = true,
+          .older_name = "--data-dir"};
+}
+
 settings::Command define_inspect(Options& options) {
   const auto add_offset = [&options](std::string_view text) -> Result<void> {
     return settings::read_whole_number(text).map([&](Offset offset) { options.dump.push_back(offset); });
   };
   return {.name = name_of(Command::inspect),
           .what = "examine a stopped node's data directory without changing it",
-          .flags = {{.names = "DIR",
-                     .help = "the node's --data-dir",
-                     .reader = settings::into_path(options.directory),
-                     .is_required = true},
+          .flags = {data_directory_argument(options),
                     {.names = "--verify",
                      .help = "read every record and check it",
                      .reader = settings::into_switch(options.verify)},
@@ -339,6 +345,17 @@ settings::Command define_inspect(Options& options) {
                      .values = 2},
                     offsets_flag(options),
                     json_flag(options)}};
+}
+
+settings::Command define_vouch(Options& options) {
+  return {
+      .name = name_of(Command::vouch),
+      .what = "declare a stopped node's moved data directory to be its latest state",
+      .flags = {data_directory_argument(options), yes_flag(options, "do not ask; a script needs this")},
+      .footer =
+          "A node on a copied directory waits for all other voters, because it may have forgotten writes.\n"
+          "After this command it does not. Use it only if the node was stopped before the copy was made,\n"
+          "and never runs on the original again. Never use it for a snapshot or a backup of the files."};
 }
 
 settings::Command define_recover(Options& options) {
@@ -380,7 +397,7 @@ std::vector<settings::HelpSection> help_sections() {
           {"Cluster",
            {"status", "doctor", "silence", "members", "leader", "wait", "watch", "remove", "move-leader",
             "snapshot", "purge", "bench"}},
-          {"Backup and recovery", {"backup", "check", "restore", "inspect", "recover"}},
+          {"Backup and recovery", {"backup", "check", "restore", "inspect", "vouch", "recover"}},
           {"TLS and authentication",
            {"secret", "token", "certificate", "authority", "tokens", "revoke", "login", "logout", "proxy"}}};
 }
@@ -428,6 +445,7 @@ settings::Command define(Options& options) {
                         .what = "run the load generator, bellwether-bench",
                         .passes_arguments_on = true},
                        define_inspect(options),
+                       define_vouch(options),
                        define_recover(options),
                        define_backup(options),
                        define_check(options),
@@ -456,9 +474,9 @@ bool talks_to_cluster(const Options& options) {
   if (command == Command::check) return false;
   if (command == Command::restore) return options.directory.empty();
   if (command == Command::tokens) return options.file.empty();
-  constexpr std::array others = {Command::bench,     Command::inspect, Command::recover,
-                                 Command::secret,    Command::token,   Command::certificate,
-                                 Command::authority, Command::login,   Command::logout};
+  constexpr std::array others = {Command::bench,  Command::inspect,     Command::recover,   Command::secret,
+                                 Command::token,  Command::certificate, Command::authority, Command::login,
+                                 Command::logout, Command::vouch};
   return std::ranges::find(others, command) == others.end();
 }
 

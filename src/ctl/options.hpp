@@ -53,6 +53,7 @@ enum class Command {
   bench,
   inspect,
   recover,
+  vouch,
   backup,
   check,
   restore,
@@ -187,7 +188,7 @@ struct Options {
 
   std::vector<std::string> bench;  // the load generator's own arguments
 
-  std::string directory;  // inspect, recover, restore
+  std::string directory;  // inspect, recover, restore, vouch
   bool verify = false;
   std::vector<Offset> dump;  // empty, or from and to
 

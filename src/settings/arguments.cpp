@@ -37,7 +37,7 @@ LongFlag find_long_flag(const Command& command, std::string_view word) {
   if (rest.size() == word.size() || key.size() < 2) return {};
   for (const Flag& flag : command.flags) {
     const bool is_older_name = name_key(flag.older_name) == key;
-    if (is_argument(flag) || (name_key(long_name(flag)) != key && !is_older_name)) continue;
+    if (!is_older_name && (is_argument(flag) || name_key(long_name(flag)) != key)) continue;
     return {&flag, equals < rest.size() ? std::optional(std::string(rest.substr(equals + 1))) : std::nullopt,
             is_older_name};
   }

@@ -20,7 +20,7 @@ bellwether_layer(storage
     reading/reader_pool.cpp reading/record_reader.cpp reading/segment_files.cpp reading/segment_indexes.cpp
     reading/segment_repairs.cpp
     recovery/doubt.cpp recovery/forced_reset.cpp recovery/inspection.cpp recovery/log_end.cpp recovery/log_opening.cpp
-    recovery/recovery.cpp recovery/recovery_after_damage.cpp recovery/salvage.cpp recovery/unplaced_entries.cpp
+    recovery/recovery.cpp recovery/recovery_after_damage.cpp recovery/salvage.cpp recovery/unplaced_entries.cpp recovery/vouching.cpp
   DEPENDS replication state protocol base
   LIBRARIES Threads::Threads)
 target_link_libraries(storage PRIVATE nlohmann_json::nlohmann_json)  # the files beside the log alone

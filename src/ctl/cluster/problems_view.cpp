@@ -27,9 +27,11 @@ Result<Json> ask_for_problems(const std::vector<std::string>& members, std::chro
   return text.map([](const std::string& json) { return Json::parse(json); });
 }
 
-// Adds the flags with which the command reaches the same cluster. `recover` works offline.
+// Adds the flags with which the command reaches the same cluster. `recover` and `vouch` work offline.
 std::string ready_to_paste(std::string command, const Options& options) {
-  if (!command.starts_with("bellwetherctl ") || command.starts_with("bellwetherctl recover")) return command;
+  const bool is_offline =
+      command.starts_with("bellwetherctl recover") || command.starts_with("bellwetherctl vouch");
+  if (!command.starts_with("bellwetherctl ") || is_offline) return command;
   if (!options.asks_usual_member) {
     for (const std::string& member : options.members) command += " --clusterip " + member;
   }

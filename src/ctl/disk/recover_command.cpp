@@ -1,5 +1,3 @@
-#include <unistd.h>
-
 #include <algorithm>
 #include <cstdint>
 #include <filesystem>
@@ -157,20 +155,11 @@ int run_recover(const Options& options) {
   std::error_code error;
   if (!std::filesystem::is_directory(path / "log", error) && error != std::errc::permission_denied &&
       !backup::has_begun_rebuild(path))
-    return not_done(path.string() + " is not a data directory of a node: it has no directory named log");
-  // Only root can give the new files to the node's user afterwards.
-  const bool is_root = ::geteuid() == 0;
-  if (const auto owned = is_root ? Result<void>() : settings::check_data_owner(path); !owned)
-    return not_done(owned.error().what);
-  const auto owner = settings::owner_of_data(path);
-  auto directory = storage::DataDirectory::open(path);
-  if (!directory) return not_done(settings::with_permission_advice(directory.error().what, path));
-  const int status = recover(options, *directory);
-  // What root has written, now or in an attempt that was cut short, the node's own user could not open.
-  if (is_root && owner && !give_contents_to(*owner, directory->path().string()))
-    return not_done("what was written in " + path.string() +
-                    " belongs to root: give it to the node's user with chown -R");
-  return status;
+    return not_done(path.string() +
+                    " is not a data directory of a node: it has no directory named log. An interrupted "
+                    "--rejoin leaves the old log in a subfolder aside-ID-N");
+  return change_directory(path,
+                          [&](storage::DataDirectory& directory) { return recover(options, directory); });
 }
 
 }  // namespace bellwether::ctl

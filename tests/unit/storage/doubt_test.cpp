@@ -12,6 +12,7 @@
 #include "base/checksum.hpp"
 #include "base/little_endian.hpp"
 #include "samples.hpp"
+#include "storage/recovery/vouching.hpp"
 
 namespace bellwether::storage::doubt_test {
 namespace {
@@ -134,6 +135,43 @@ TEST(Doubt, IsOverWhenTheLogSaysSo) {
   ASSERT_TRUE(log) << log.error().what;
   EXPECT_EQ(log->state.lost().index, 0u);
   EXPECT_EQ(log->state.last(), 5u);
+}
+
+Image after_writing(const Image& image, std::vector<Record> records) {
+  MemoryFolder folder(image);
+  test::Listener listener;
+  const auto log = start(folder, true, listener.events());
+  if (!records.empty()) write(*log.value().store, listener, std::move(records));
+  log.value().store->close();
+  return folder.written();
+}
+
+Result<std::optional<replication::LogEnd>> lost_before_copy_of(const Image& image) {
+  MemoryFolder folder(image);
+  return lost_before_copy(*folder.folder());
+}
+
+TEST(Vouching, IsNeededOnlyForACopyWhetherItWasStartedOrNot) {
+  for (std::size_t batches = 1; batches <= story().size(); ++batches) {
+    const Image copy = log_of(batches).as_copied();
+    const Image started = after_writing(copy, {});
+    EXPECT_EQ(lost_before_copy_of(log_of(batches)).value(), std::nullopt) << batches;
+    for (const Image& image : {copy, started, after_writing(started.as_copied(), {})})
+      EXPECT_EQ(lost_before_copy_of(image).value(), replication::LogEnd{}) << batches;
+    EXPECT_EQ(lost_before_copy_of(after_writing(started, {LostRecord{}})).value(), std::nullopt) << batches;
+  }
+}
+
+TEST(Vouching, KeepsWhatTheLogHadLostBeforeItWasCopied) {
+  const replication::LogEnd lost{.ballot = {.round = 2, .priority = 0, .id = self}, .index = 9};
+  const Image copy = after_writing(log_of(5), {LostRecord{lost}}).as_copied();
+  EXPECT_EQ(lost_before_copy_of(after_writing(copy, {})).value(), lost);
+}
+
+TEST(Vouching, IsRefusedIfOtherMembersHaveFoundTheLogOutdated) {
+  const Image outdated = after_writing(log_of(5), {LostRecord{beyond_every_log}});
+  EXPECT_FALSE(lost_before_copy_of(outdated));
+  EXPECT_FALSE(lost_before_copy_of(after_writing(outdated.as_copied(), {})));
 }
 
 TEST(Doubt, BeginsAnewOnACopyOfTheCopy) {
