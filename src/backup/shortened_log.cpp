@@ -58,12 +58,13 @@ void LaterRevocations::collect(const Entry& entry) {
 }
 
 void LaterRevocations::collect(const state::Revoked& later, const state::Revoked& restored) {
-  for (const std::string_view bearer : *later.names()) {
+  const auto names = later.names();
+  for (const std::string_view bearer : *names) {
     if (restored.has(bearer) || names_.contains(bearer)) continue;
     const std::size_t blank = bearer.find(' ');
     add({.name = bearer.substr(blank + 1), .secrets = {bearer.substr(0, blank)}});
   }
-  of_later_states_.insert(later.names()->begin(), later.names()->end());
+  of_later_states_.insert(names->begin(), names->end());
 }
 
 std::vector<std::string> LaterRevocations::missing_from(const state::Revoked& restored) const {

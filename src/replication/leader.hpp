@@ -190,7 +190,7 @@ class Leader {
   PartChoice parts_;
   // The open transactions of these producers have a token among `revoked_seen_`, and are still to be aborted.
   std::vector<std::uint64_t> revoked_producers_;
-  std::shared_ptr<const state::Revoked::Names> revoked_seen_;
+  state::Revoked::Version revoked_seen_;
   OpenCommands commands_;
   Compactions compactions_;
   ReserveShare reserve_;

@@ -134,7 +134,7 @@ std::optional<txn::Clock> Leader::due_clock() const {
 
 void Leader::note_revocations() {
   const state::Revoked& revoked = core_.store().revoked();
-  if (std::exchange(revoked_seen_, revoked.names()) == revoked.names()) return;
+  if (std::exchange(revoked_seen_, revoked.version()) == revoked.version()) return;
   revoked_producers_.clear();
   core_.log.tail_state().transactions().visit_open([&](const state::OpenTransaction& open) {
     if (revoked.has(open.bearer)) revoked_producers_.push_back(open.producer.id);

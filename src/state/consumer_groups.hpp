@@ -66,6 +66,8 @@ class ConsumerGroup {
   const std::shared_ptr<const GroupAssignment>& assignment() const { return assignment_; }
   std::uint32_t generation() const { return assignment_ ? assignment_->generation : 0; }
   std::uint32_t members() const { return assignment_ ? assignment_->members : 0; }
+  // The group that was changed last has the greatest number.
+  std::uint64_t change_number() const { return changed_; }
 
   // Returns null if the group has no committed offset in the partition.
   const CommittedOffset* find(PartitionId partition) const { return offsets_.find(partition); }

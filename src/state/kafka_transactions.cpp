@@ -54,8 +54,9 @@ void Transactions::store(TransactionalId id, const Scope& scope) {
       return one.turn != turn;
     });
     const auto victim = scope.evicts_fairly ? choose_victim(sample_ids(kind), oldest, {}) : std::nullopt;
-    evictions_ = {evictions_.count + 1, std::string(victim.value_or(oldest))};
-    ids_.erase(evictions_.last_name);
+    const std::string name(victim.value_or(oldest));
+    if (kind == 1) evictions_ = {evictions_.count + 1, name};
+    ids_.erase(name);
   }
 }
 

@@ -102,9 +102,8 @@ class Transactions {
 
   const TransactionLimits& limits() const { return limits_; }
   std::size_t id_count() const { return ids_.size(); }
-  std::size_t id_count_of_larger_kind() const {
-    return std::max(ids_.summary()[0].count, ids_.summary()[1].count);
-  }
+  // These two functions count only ids in repeated use. The others are meant to fill their table and to be evicted (TX13).
+  std::size_t repeated_id_count() const { return ids_.summary()[1].count; }
   const Evictions& evictions() const { return evictions_; }
   std::size_t open_count() const { return open_.size(); }
   std::size_t open_partition_count() const { return added_.summary(); }

@@ -1,6 +1,7 @@
 #include "state/producers.hpp"
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 
 #include "base/assert.hpp"
@@ -11,7 +12,7 @@ void Producers::add(ProducerId id, Index index, std::string owner) {
   Producer fresh;
   fresh.owner = std::move(owner);
   fresh.last_activity = index;
-  table_.emplace(id, std::move(fresh));
+  if (table_.emplace(id, std::move(fresh)).second) note_activity(id, index);
   while (table_.size() > limits_.producers_max) drop_least_active();
 }
 
@@ -62,10 +63,21 @@ const PlacedGroup* Producers::find(ProducerId id, Sequence sequence) const {
   return &groups[sequence - groups.front().sequence];
 }
 
+void Producers::note_activity(ProducerId id, Index index) {
+  by_activity_.emplace_back(index, id);
+  std::ranges::push_heap(by_activity_, std::greater());
+}
+
 void Producers::drop_least_active() {
-  const auto least = std::ranges::min_element(table_, [](const auto& a, const auto& b) {
-    return std::pair(a.second.last_activity, a.first) < std::pair(b.second.last_activity, b.first);
-  });
+  auto least = table_.end();
+  for (;;) {
+    std::ranges::pop_heap(by_activity_, std::greater());
+    const auto [noted, id] = by_activity_.back();
+    by_activity_.pop_back();
+    least = table_.find(id);
+    if (least->second.last_activity == noted) break;
+    note_activity(id, least->second.last_activity);
+  }
   remembered_ -= least->second.groups.size();
   if (least->second.queued_at) by_oldest_.erase({*least->second.queued_at, least->first});
   table_.erase(least);

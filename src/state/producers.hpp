@@ -3,8 +3,7 @@
 // Bounds:  producers_max producers (the least recently active goes first), groups_per_producer_max groups
 //          each and groups_max in all (the one longest superseded by a newer group of its producer goes
 //          first, so that a producer's newest group is never forgotten). Only log positions decide, no clock.
-// Cost:    constant for a group; beyond groups_max logarithmic in the producers, amortised. Adding a producer to a full
-//          table looks at all of them.
+// Cost:    constant for a group; beyond groups_max logarithmic in the producers, amortised. So is adding a producer.
 // Threads: none, no lock.
 #pragma once
 
@@ -16,6 +15,7 @@
 #include <string>
 #include <unordered_map>
 #include <utility>
+#include <vector>
 
 #include "protocol/entry.hpp"
 #include "protocol/ids.hpp"
@@ -93,6 +93,7 @@ class Producers {
   };
 
   void queue(ProducerId id, Producer& producer);
+  void note_activity(ProducerId id, Index index);
   void drop_least_active();
   void forget_longest_superseded();
 
@@ -101,6 +102,9 @@ class Producers {
   // Each producer that has a superseded group, by the position of the group that superseded its oldest one: groups are
   // placed in the order of their positions. Or by that of an earlier one: it is put right when it comes to the front.
   std::set<std::pair<Offset, ProducerId>> by_oldest_;
+  // This heap has each producer once, by an activity that may be outdated. An entry is corrected when it reaches the front, so
+  // appends cost nothing.
+  std::vector<std::pair<Index, ProducerId>> by_activity_;
   std::size_t remembered_ = 0;
 };
 

@@ -153,6 +153,7 @@ bool Producers::decode(FieldReader& in, Index applied, std::uint64_t total, bool
       producer.groups.push_back(group);
     }
     remembered_ += groups;
+    note_activity(id, producer.last_activity);
     queue(id, table_.emplace(id, std::move(producer)).first->second);
   }
   return remembered_ <= std::max(limits_.groups_max, table_.size());

@@ -35,14 +35,14 @@ std::vector<LimitUse> LimitWatch::uses() const {
       {"groups", "consumer groups", groups.size(), group_limits.readers_max, groups_go, groups.evictions()},
       {"offsets", "committed offsets", groups.offset_count(), group_limits.places_max, groups_go},
       {"group_bytes", "the metadata of groups", groups.bytes(), group_limits.bytes_max, groups_go},
-      {"transactional_ids", "transactional ids", transactions.id_count_of_larger_kind(),
+      {"transactional_ids", "repeatedly used transactional ids", transactions.repeated_id_count(),
        transactions.limits().ids_of_a_kind_max,
        "at the limit, the application with the most ids loses idle ones", transactions.evictions()},
       {"open_transactions", "open transactions", transactions.open_count(), transactions.limits().open_max,
        producers_wait},
       {"transaction_partitions", "partitions of open transactions", transactions.open_partition_count(),
        transactions.limits().open_partitions_max, producers_wait},
-      {"revoked_names", "revoked names", store.revoked().names()->size(), state::Revoked::names_max,
+      {"revoked_names", "revoked names", store.revoked().size(), state::Revoked::names_max,
        "rotate the secret, or lift revocations of logins by bellwetherctl revoke NAME --undo"}};
   if (others_) std::ranges::move(others_(store), std::back_inserter(all));
   return all;

@@ -89,10 +89,10 @@ void Revocations::on_step(const state::Store& decided, bool has_leader) {
 }
 
 void Revocations::follow(const state::Store& store) {
-  const auto& names = store.revoked().names();
-  if (known_ == names && keyring_->knows_revoked()) return;
-  known_ = names;
-  keyring_->revoke(names);
+  const state::Revoked& revoked = store.revoked();
+  if (known_ == revoked.version() && keyring_->knows_revoked()) return;
+  known_ = revoked.version();
+  keyring_->revoke(revoked.names());
   on_change_();
 }
 

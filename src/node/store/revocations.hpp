@@ -35,7 +35,7 @@ class Revocations {
   std::shared_ptr<access::Keyring> keyring_;
   service::StoreService& store_;
   std::function<void()> on_change_;
-  std::shared_ptr<const access::RevokedNames> known_;
+  state::Revoked::Version known_;
   // on_step() begins no read before this time, which is max() while a read is in flight.
   Clock::time_point learns_from_;
 };

@@ -62,6 +62,29 @@ TEST(Producers, BeyondTheBoundTheLeastRecentlyActiveGoes) {
   EXPECT_EQ(producers.size(), 2u);
 }
 
+// Replays of old logs have to drop the producer that a scan of the whole table would choose.
+TEST(Producers, TheLeastRecentlyActiveGoesAfterAnyHistory) {
+  Producers producers({.producers_max = 8});
+  std::map<ProducerId, Index> activity;
+  std::mt19937 random(1);
+  for (Index step = 1; step < 5'000; ++step) {
+    const Index index = step / 3 + 1;
+    if (!activity.empty() && random() % 3 != 0) {
+      auto& [id, last] =
+          *std::next(activity.begin(), static_cast<std::ptrdiff_t>(random() % activity.size()));
+      PlacedGroup placed = group(producers.last_sequence(id) + 1, step);
+      last = placed.index = index;
+      ASSERT_TRUE(producers.place(id, placed));
+      continue;
+    }
+    producers.add(ProducerId{step}, index);
+    activity[ProducerId{step}] = index;
+    if (activity.size() > 8)
+      activity.erase(std::ranges::min_element(activity, {}, [](const auto& one) { return one.second; }));
+    for (const auto& [id, last] : activity) ASSERT_TRUE(producers.knows(id)) << step;
+  }
+}
+
 TEST(Producers, ADroppedProducersGroupsAreForgottenWithIt) {
   Producers producers({.producers_max = 1, .groups_per_producer_max = 3, .groups_max = 100});
   producers.add(p1, 1);

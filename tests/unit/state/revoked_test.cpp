@@ -46,6 +46,29 @@ TEST(Revoked, NamesOfASecretThatNobodyUsesAreForgotten) {
             (Names{std::string(new_secret) + " batch", std::string(new_secret) + " web"}));
 }
 
+// The search skips whole prefixes, and has to drop what a look at each name would drop.
+TEST(Revoked, DropsExactlyTheTokensOfOtherSecrets) {
+  const std::vector<std::string_view> marks = {"", "0", "01", "02", "1\xff", "\xff", zeros, old_secret};
+  for (unsigned kept = 0; kept < 1U << marks.size(); ++kept) {
+    state::Revoked revoked;
+    for (const char* name : {"a", "b"}) ASSERT_TRUE(revoked.add({.name = name, .secrets = marks}));
+    ASSERT_TRUE(revoked.add({.name = "sso:ann", .secrets = {zeros}}));
+    command::Revoke next{.name = "a", .secrets = {}, .drops_others = true};
+    for (std::size_t at = 0; at < marks.size(); ++at) {
+      if ((kept >> at & 1) != 0) next.secrets.push_back(marks[at]);
+    }
+    Names expected = *revoked.names();
+    const std::size_t dropped = std::erase_if(expected, [&](const std::string& name) {
+      return name != ann &&
+             std::ranges::none_of(next.secrets, [&](auto mark) { return name.starts_with(mark); });
+    });
+    const state::Revoked before = revoked;
+    ASSERT_TRUE(revoked.add(next));
+    ASSERT_EQ(*revoked.names(), expected) << kept;
+    ASSERT_EQ(revoked.version() == before.version(), dropped == 0) << kept;
+  }
+}
+
 TEST(Revoked, EndsTheSessionsOfTheNameAndNoOthers) {
   Writer writer;
   for (const char* owner : {"billing", "web"}) {
