@@ -73,6 +73,8 @@ void MemberService::tell_capacity(metrics::Exposition& exposition) const {
                      static_cast<double>(disk.rewritten_bytes));
   exposition.gauge("bellwether_archive_damaged_files", "Files of the archive that await repair.",
                    static_cast<double>(disk.damaged_files));
+  exposition.gauge("bellwether_log_damaged_ranges", "Ranges of the log that await repair.",
+                   static_cast<double>(engine_.replica().damaged_ranges()));
   exposition.gauge("bellwether_compaction_overdue_passes",
                    "Partitions that this leader has failed to compact.",
                    static_cast<double>(compaction_.overdue_passes()));
@@ -104,6 +106,8 @@ service::Vitals MemberService::vitals() {
                           status_.links != nullptr && status_.links->cannot_connect_to(id),
                           status_.links != nullptr && status_.links->is_not_dialled_by(id)};
     vitals.members[id].recent_failures = engine_.replica().recent_failures_of(id);
+    vitals.members[id].is_in_doubt =
+        id == status_.self ? engine_.replica().is_in_doubt() : members_.is_in_doubt(id);
   }
   // Adding up a topic's size visits all its partitions, and only the advice about a filling disk needs the sizes.
   const bool needs_sizes = std::ranges::any_of(vitals.members, [this](const auto& member) {
@@ -125,6 +129,7 @@ service::Vitals MemberService::vitals() {
     vitals.open_access = status_.door->open_access();
   }
   vitals.damaged_files = engine_.disk_report().damaged_files;
+  vitals.damaged_ranges = engine_.replica().damaged_ranges();
   vitals.is_disk_stalled = engine_.replica().disk_stalled();
   vitals.is_blocked = status_.links != nullptr && !status_.links->blocked_inbound().empty();
   vitals.commit_stall = commit_stall();

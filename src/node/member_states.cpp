@@ -38,6 +38,7 @@ void MemberStates::on_heartbeat(NodeId from, const HeartbeatRequest& heartbeat) 
     member.reported_at = stepped_at_;
   }
   member.report = heartbeat.report;
+  member.is_in_doubt = heartbeat.in_doubt;
   if (heartbeat.stops) member.has_stopped = true;
 }
 
@@ -103,6 +104,10 @@ service::SyncState MemberStates::own_state() const {
 
 MemberReport MemberStates::report_of(NodeId member) const {
   return members_.contains(member) ? members_.at(member).report : MemberReport();
+}
+
+bool MemberStates::is_in_doubt(NodeId member) const {
+  return members_.contains(member) && members_.at(member).is_in_doubt && !is_down_(member);
 }
 
 std::string MemberStates::release_of(NodeId member) const {

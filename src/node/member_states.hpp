@@ -38,6 +38,7 @@ class MemberStates {
   const UplinkFacts& uplink() const { return uplink_; }
   service::TopicService::MemberState of(NodeId member) const;
   MemberReport report_of(NodeId member) const;
+  bool is_in_doubt(NodeId member) const;
   std::string release_of(NodeId member) const;
   service::SyncState own_state() const;
   service::Contact contact() const { return own_.contact(); }
@@ -54,6 +55,7 @@ class MemberStates {
     Time reported_at = Time::min();
     InSync in_sync;
     bool has_stopped = false;
+    bool is_in_doubt = false;
     std::string outside_address;
     std::string rack;
     std::string reached_at;

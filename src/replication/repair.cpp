@@ -20,6 +20,11 @@ void Repair::on_damaged(Index first, Index last) {
   ask();
 }
 
+std::size_t Repair::ranges() const {
+  const auto is_kept = [this](const auto& range) { return range.second > core_.log.base_index(); };
+  return static_cast<std::size_t>(std::ranges::count_if(wanted_, is_kept));
+}
+
 bool Repair::note(Index first, Index last) {
   const auto behind = wanted_.upper_bound(first);
   if (behind != wanted_.begin() && std::prev(behind)->second >= last) return false;

@@ -29,6 +29,8 @@ class Repair {
   void on_fetch(NodeId from, const Fetch& fetch) const;
   void on_entries(NodeId from, const Entries& entries);
   void end_round();
+  // Returns the number of damaged ranges that no member has replaced yet.
+  std::size_t ranges() const;
 
  private:
   using Ranges = std::map<Index, Index>;  // first and last; they neither meet nor touch

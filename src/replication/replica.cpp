@@ -281,6 +281,7 @@ Ticks Replica::deadline() const {
 }
 Role Replica::role() const { return impl_->core.role; }
 bool Replica::is_whole() const { return impl_->core.log.is_whole(); }
+std::size_t Replica::damaged_ranges() const { return impl_->repair.ranges(); }
 bool Replica::is_in_doubt() const { return impl_->doubt.has_value(); }
 std::vector<NodeId> Replica::doubt_waits_for() const {
   return impl_->doubt ? impl_->doubt->waits_for() : std::vector<NodeId>{};

@@ -71,6 +71,7 @@ class Replica {
   // S6: the disk cannot give back these entries, [first, last]. Those that are decided are fetched from the others and come
   // back in Output::repaired; call it again whenever a read fails there.
   void on_damaged(Index first, Index last);
+  std::size_t damaged_ranges() const;
   // K1: drops the entries up to base->index, which is at most decided() and durable(); a checkpoint of that entry is
   // on the disk (K4). Does nothing if they are dropped already.
   void compact(const SnapshotPtr& base);

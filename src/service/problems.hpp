@@ -32,6 +32,8 @@ struct Vitals {
     std::optional<std::int64_t> clock_ahead_ms = {};
     // The member has failed so many times in a row, and has not been stable since.
     std::uint64_t recent_failures = 0;
+    // The member runs, but takes no part, because its files may be an old copy (OC3).
+    bool is_in_doubt = false;
   };
   struct Topic {
     std::string name;
@@ -62,6 +64,7 @@ struct Vitals {
   // Each text names a flag, and says why a restarted node could not use its file.
   std::vector<std::string> unusable_files;
   std::uint64_t damaged_files = 0;
+  std::uint64_t damaged_ranges = 0;
   bool is_disk_stalled = false;
   // This node's syncs usually take so long. It is nullopt unless they are slow.
   std::optional<std::chrono::milliseconds> slow_sync;

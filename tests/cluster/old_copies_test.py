@@ -1,5 +1,6 @@
 """Somebody restores an old copy of a member's directory. That must not cost an acknowledged message."""
 import shutil
+import subprocess
 
 from case import ClusterTest
 from harness import packets
@@ -47,6 +48,34 @@ class OldCopy(ClusterTest):
         everything = [b"old", b"one", b"two", b"three", b"new"]
         for node in self.cluster.nodes:
             until(lambda node=node: self.texts(node) == everything, f"{node.name} has all")
+
+    def ctl(self, status, *arguments):
+        done = subprocess.run([self.cluster.program("bellwetherctl"), *arguments], stdin=subprocess.DEVNULL,
+                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+        self.assertEqual(status, done.returncode, done.stdout)
+        return done.stdout
+
+    def test_that_was_only_moved_goes_on_beside_a_dead_member_once_the_operator_vouches(self):
+        """The member waited for the dead one, which cannot be removed without a leader."""
+        first, moved, dead = self.cluster.start(3)
+        self.append(self.cluster.wait_until_whole(3), "old")
+        dead.kill()
+        self.stop(moved)
+        self.assertIn("does not count as a copy", self.ctl(0, "vouch", moved.data))
+        self.restore(moved, self.copy(moved))
+        moved.start()
+        until(lambda: "it waits for node 3" in moved.said(), "the moved member waits")
+        for node in (first, moved):
+            until(lambda: "bellwetherctl vouch DIR\n" in subprocess.run(
+                [self.cluster.program("bellwetherctl"), "doctor", "--clusterip", node.address],
+                capture_output=True, text=True).stdout, "doctor names the command")
+        self.assertIn("in use", self.ctl(1, "vouch", "--yes", moved.data))
+        self.stop(moved)
+        self.assertRegex(self.ctl(1, "vouch", moved.data), "(?s)never will.*--yes")
+        self.ctl(0, "vouch", "--yes", moved.data)
+        moved.start()
+        self.append(self.cluster.wait_until_serving(), "new")
+        self.assertEqual([b"old", b"new"], self.texts(moved))
 
     def test_of_the_only_member_goes_on(self):
         self.cluster.start(1)

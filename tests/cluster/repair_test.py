@@ -135,6 +135,7 @@ class Repair(ClusterTest):
         self.assert_error("retry", packet)
         self.assertIn(self.oldest_segment(node).name, packet["message"])
         until(lambda: "there is no other member" in node.said(), "it says so")
+        until(lambda: "damaged range" in str(call(node, "GET", "problems")), "doctor knows it")
         self.assertTrue(served)
         self.assertLess(len(served), LINES)
         self.assertEqual(self.truth[:len(served)], served)

@@ -21,6 +21,12 @@ using MemberVitals = service::Vitals::Member;
 constexpr const char* firewall_advice =
     "Open that port in the firewall, or correct the member's --advertise.";
 
+constexpr const char* doubt_advice =
+    "A member with a copied data directory waits for all other voters. Start them, or start the member on "
+    "its "
+    "original directory. If that was moved and never ran again, stop the member, and vouch for the copy:";
+constexpr const char* doubt_command = "bellwetherctl vouch DIR";
+
 std::string name_of(const MemberStatus& member) {
   return "member " + id_of(member.id) + " (" + member.address + ")";
 }
@@ -48,6 +54,8 @@ void check_leader(const StatusAnswer& status, const service::Vitals& vitals, Rep
   const std::string summary =
       "member " + id_of(status.id) + " has no leader, so writes fail: " + with_word_member(status.no_leader);
   if (vitals.is_blocked) return report.add({Kind::no_leader, true, summary, firewall_advice, "", status.id});
+  if (std::ranges::any_of(vitals.members, [](const auto& member) { return member.second.is_in_doubt; }))
+    return report.add({Kind::no_leader, true, summary, doubt_advice, doubt_command, status.id});
   const bool lacks_majority = status.no_leader.starts_with("no majority");
   report.add({.kind = Kind::no_leader,
               .is_critical = true,
@@ -72,6 +80,12 @@ void check_silence(const StatusAnswer& status, const MemberStatus& member, const
                   .member = member.id,
                   .inspect = "bellwetherctl members",
                   .age = silence};
+  if (vitals.is_in_doubt) {
+    problem.summary += ": it is running, but its files may be an old copy";
+    problem.advice = doubt_advice;
+    problem.command = doubt_command;
+    return report.add(std::move(problem));
+  }
   if (!vitals.refusal.empty()) {
     problem.summary += ", because it refuses the connection: " + vitals.refusal;
     problem.advice = "Correct its flags, and restart it.";
@@ -224,6 +238,28 @@ void add_with_advice(Kind kind, NodeId self, const service::Vitals::Notice& noti
               .subject = notice.subject});
 }
 
+void check_damage(NodeId self, const service::Vitals& vitals, Report& report) {
+  if (vitals.damaged_files + vitals.damaged_ranges == 0) return;
+  std::string summary = "at member " + id_of(self);
+  if (vitals.damaged_files > 0)
+    summary += ", the archive has " + plural(vitals.damaged_files, "damaged file");
+  if (vitals.damaged_ranges > 0) summary += ", the log has " + plural(vitals.damaged_ranges, "damaged range");
+  if (vitals.members.size() == 1)
+    return report.add(
+        {.kind = Kind::damaged_files,
+         .summary = summary,
+         .advice = "No other member has that data. Check the device, and restore a backup. Or stop the "
+                   "node and recover it, after which the damaged messages are lost:",
+         .command = "bellwetherctl recover --data-dir DIR",
+         .member = self,
+         .inspect = "dmesg"});
+  report.add(
+      {Kind::damaged_files, false, summary,
+       "Keep the other members running, so that it can copy the data from them. Check the device on that "
+       "machine:",
+       "dmesg", self});
+}
+
 // Only the member that is asked knows these problems.
 void check_own(NodeId self, const service::Vitals& vitals, Report& report) {
   const std::string here = "at member " + id_of(self) + ", ";
@@ -231,12 +267,7 @@ void check_own(NodeId self, const service::Vitals& vitals, Report& report) {
     report.add({Kind::disk_stalled, true, here + "the disk does not complete writes",
                 "Check the device on that machine. The member goes on by itself when the disk does:", "dmesg",
                 self});
-  if (vitals.damaged_files > 0)
-    report.add({Kind::damaged_files, false,
-                here + "the archive has " + plural(vitals.damaged_files, "damaged file"),
-                "Keep the other members running, so that it can copy the data from them. Check the device on "
-                "that machine:",
-                "dmesg", self});
+  check_damage(self, vitals, report);
   for (const auto& limit : vitals.near_limits) add_with_advice(Kind::limit_near, self, limit, report);
   for (const auto& expiry : vitals.expiries) {
     report.add({.kind = Kind::expiry,
@@ -293,7 +324,10 @@ void check_members(const MemberFacts& facts, const History& history, Time now, R
     const MemberVitals& vitals = facts.vitals.members.at(member.id);
     check_flapping(member, vitals, report);
     if (!member.reachable) {
-      check_silence(facts.status, member, vitals, report);
+      // A member in doubt sends no heartbeats, so it cannot tell who is silent.
+      if (!facts.vitals.members.contains(facts.status.id) ||
+          !facts.vitals.members.at(facts.status.id).is_in_doubt)
+        check_silence(facts.status, member, vitals, report);
       continue;
     }
     check_disk(facts, member, report);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <numeric>
 #include <set>
+#include <tuple>
 
 #include "base/printable.hpp"
 #include "base/size_text.hpp"
@@ -30,6 +31,13 @@ std::string subject_of(const Problem& problem) {
       break;
   }
   return problem.subject;
+}
+
+// After a restart all problems have the same age, and the group that has changed last is the most likely to be in use.
+auto position_of(const Problem& problem) {
+  const auto idle_for = problem.is_idle ? problem.age.count() : 0;
+  return std::tuple(rank_of(problem.kind, problem.is_critical), problem.is_idle, idle_for,
+                    problem.is_idle ? ~problem.group_change_number : 0);
 }
 
 bool may_know_subject(const service::GrantPtr& grant, Kind kind, const std::string& topic) {
@@ -105,13 +113,12 @@ void Report::add(Problem problem) {
   if (is_hidden && query_.topic.empty() && query_.group.empty()) ++hidden_;
   if (is_hidden) return;
   const bool is_full = ++counts_.at(static_cast<std::size_t>(kind)) > kept_of_a_kind_;
-  const auto rank = [](const Problem& one) { return rank_of(one.kind, one.is_critical); };
   if (is_full) {
-    const auto warnings = std::ranges::equal_range(problems_, rank_of(kind, false), {}, rank);
-    if (!problem.is_critical || warnings.empty()) return;
-    problems_.erase(warnings.end() - 1);
+    const auto last = std::ranges::find(problems_.rbegin(), problems_.rend(), kind, &Problem::kind);
+    if (last == problems_.rend() || position_of(*last) <= position_of(problem)) return;
+    problems_.erase(std::prev(last.base()));
   }
-  const auto position = std::ranges::upper_bound(problems_, rank(problem), {}, rank);
+  const auto position = std::ranges::upper_bound(problems_, position_of(problem), {}, position_of);
   problems_.insert(position, std::move(problem));
 }
 

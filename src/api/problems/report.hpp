@@ -36,6 +36,9 @@ struct Problem {
   std::chrono::milliseconds age = {};
   // The rule has found that the token may not see this problem.
   bool is_hidden = false;
+  // The group has no members. Such groups are often abandoned, so they come last, the newest problem first.
+  bool is_idle = false;
+  std::uint64_t group_change_number = 0;
 };
 
 class Report {

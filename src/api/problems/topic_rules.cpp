@@ -352,12 +352,16 @@ void TopicRules::check(const state::ConsumerGroup& group, IdleLosses& idle, Repo
   }
   for (auto& [index, stall] : stalls) {
     stall.group = group.name();
+    stall.is_idle = group.members() == 0;
+    stall.group_change_number = group.change_number();
     report.add(std::move(stall));
   }
   for (const auto& [index, loss] : losses) {
     Problem problem =
         loss_of(group, *loss.first, loss.second, !assigned.empty() && !assigned.contains(index));
-    group.members() == 0 ? idle.add(std::move(problem), report) : report.add(std::move(problem));
+    problem.is_idle = group.members() == 0;
+    problem.group_change_number = group.change_number();
+    problem.is_idle ? idle.add(std::move(problem), report) : report.add(std::move(problem));
   }
 }
 

@@ -57,7 +57,9 @@ std::string why_in_doubt(const replication::Replica& replica) {
       "what they know";
   std::vector<LeaderInfo> awaited;
   for (const NodeId voter : replica.doubt_waits_for()) awaited.push_back(member_info(replica, voter));
-  return awaited.empty() ? what : what + "; it waits for " + names_of(awaited);
+  return awaited.empty() ? what
+                         : what + "; it waits for " + names_of(awaited) +
+                               ". If its directory was only moved, see bellwetherctl vouch --help";
 }
 
 std::string why_nobody_leads(const replication::Replica& replica, NodeId self) {

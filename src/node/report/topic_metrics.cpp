@@ -25,6 +25,7 @@ struct JobSeries {
   std::string_view group;
   std::string_view topic;
   state::ShareJobs jobs;
+  bool has_members = true;
 };
 
 std::vector<JobSeries> job_series_of(const state::TopicsView& view, const state::ConsumerGroups& groups,
@@ -38,7 +39,7 @@ std::vector<JobSeries> job_series_of(const state::TopicsView& view, const state:
     if (!lags) lags.emplace(view);
     for (const auto& [topic, jobs] : state::jobs_by_topic(group, *lags, locks)) {
       if (view.topics()[topic].may_be_named) {
-        series.push_back({group.name(), view.topics()[topic].name, jobs});
+        series.push_back({group.name(), view.topics()[topic].name, jobs, group.members() > 0});
         continue;
       }
       if (!hidden) hidden = JobSeries{hidden_name, hidden_name, {}};
@@ -47,8 +48,8 @@ std::vector<JobSeries> job_series_of(const state::TopicsView& view, const state:
   });
   if (hidden) series.push_back(*hidden);
   keep_first_series(series, [](const JobSeries& left, const JobSeries& right) {
-    return std::tie(right.jobs.skipped, right.jobs.waiting, left.group, left.topic) <
-           std::tie(left.jobs.skipped, left.jobs.waiting, right.group, right.topic);
+    return std::tie(right.has_members, right.jobs.skipped, right.jobs.waiting, left.group, left.topic) <
+           std::tie(left.has_members, left.jobs.skipped, left.jobs.waiting, right.group, right.topic);
   });
   return series;
 }
@@ -98,9 +99,10 @@ std::vector<TopicCensus::Lag> TopicCensus::greatest_lags(Measure measure) const 
     }
   });
   if (hidden) lags.push_back(*hidden);
+  // Abandoned groups have the greatest lags, and must not crowd out the running ones.
   keep_first_series(lags, [](const Lag& left, const Lag& right) {
-    return std::tie(right.messages, left.group, left.topic) <
-           std::tie(left.messages, right.group, right.topic);
+    return std::tuple(left.members == 0, right.messages, left.group, left.topic) <
+           std::tuple(right.members == 0, left.messages, right.group, right.topic);
   });
   return lags;
 }
@@ -148,7 +150,7 @@ void TopicCensus::add_jobs(metrics::Exposition& exposition) const {
   const std::vector<JobSeries> series = job_series_of(view_, groups_, locks_);
   const auto samples_of = [&series](std::uint64_t ShareJobs::*count) {
     Samples samples;
-    for (const auto& [group, topic, jobs] : series)
+    for (const auto& [group, topic, jobs, has_members] : series)
       samples.push_back({{{"reader", metrics::label_of_name(group)}, {"log", std::string(topic)}},
                          static_cast<double>(jobs.*count)});
     return samples;

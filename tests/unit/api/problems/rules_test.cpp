@@ -121,6 +121,27 @@ TEST_F(Rules, OutagesComeFirst) {
   EXPECT_EQ(found(), "cannot-commit 1, no-leader 1, disk-stalled 1");
 }
 
+TEST_F(Rules, AMemberWithACopiedDirectoryIsNeitherRestartedNorRemoved) {
+  vitals_of(2).is_in_doubt = true;
+  member(2).reachable = false;
+  member(2).unreachable_ms = 60'000;
+  facts.status.leader.reset();
+  facts.status.no_leader = "no majority";
+  EXPECT_EQ(found(), "no-leader 1, member-down 2");
+  const Report result = report();
+  for (const Problem& problem : result.problems()) EXPECT_EQ(problem.command, "bellwetherctl vouch DIR");
+}
+
+TEST_F(Rules, DamageInTheLogOfTheOnlyMemberNeedsARecovery) {
+  facts.vitals.damaged_ranges = 2;
+  EXPECT_EQ(found(), "damaged-files 1");
+  EXPECT_EQ(first().command, "dmesg");
+  facts.status.members.resize(1);
+  std::erase_if(facts.vitals.members, [](const auto& known) { return known.first != NodeId{1}; });
+  EXPECT_THAT(found(), testing::HasSubstr("damaged-files 1"));
+  EXPECT_EQ(first().command, "bellwetherctl recover --data-dir DIR");
+}
+
 TEST_F(Rules, WhatOnlyTheMemberItselfKnowsIsListedByKind) {
   facts.vitals.other_cluster_at = "n4";
   facts.vitals.damaged_files = 1;
@@ -289,6 +310,18 @@ TEST_F(Rules, ConsumersOfTheOtherProtocolWait) {
   service::append_waiting_clients(metadata, {"web"});
   join(metadata);
   EXPECT_EQ(found(), "waiting-consumers billing");
+}
+
+TEST_F(Rules, AbandonedGroupsHideNeitherAGroupWithMembersNorANewStall) {
+  for (int number = 0; number < 120; ++number) commit("orders", 1, "abandoned-" + std::to_string(number));
+  commit("orders", 1, "recent");
+  found(720h);
+  commit("orders", 1, "zulu");
+  commit("orders", 1);
+  join();
+  EXPECT_THAT(found(48h),
+              testing::StartsWith("stalled-group billing, stalled-group zulu, stalled-group recent"));
+  EXPECT_EQ(report().problems().size(), listed_of_a_kind_max);
 }
 
 TEST_F(Rules, ManyAbandonedGroupsAreFewProblems) {

@@ -121,6 +121,14 @@ TEST_F(LogMetrics, NameTheBusiestLogsAndTheReadersThatAreFurthestBehind) {
   EXPECT_GT(census().cost().records, 1000U) << "a worker makes so long a text (CA1)";
 }
 
+TEST_F(LogMetrics, NameARunningGroupBeforeAbandonedOnesWithGreaterLags) {
+  const PartitionId partition = make("orders", {100})[0];
+  for (std::size_t i = 0; i < series_by_name_max; ++i) put("abandoned" + std::to_string(i), partition, 0);
+  put("running", partition, 99);
+  ASSERT_FALSE(groups.run(command::StoreAssignment{.reader = "running", .members = 1, .bytes = ""}));
+  EXPECT_THAT(census().text(), HasSubstr("reader=\"running\""));
+}
+
 TEST_F(LogMetrics, ATokenSeesNoNamesOfOtherLogsButTheirGreatestLag) {
   put("billing", make("orders", {10})[0], 9);
   put("payroll", make("salaries", {50})[0], 8);
