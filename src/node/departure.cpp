@@ -6,7 +6,6 @@
 
 #include "client/member_connection.hpp"
 #include "node/report/log.hpp"
-#include "node/report/refusals.hpp"
 #include "transport/coroutine.hpp"
 
 namespace bellwether::node {
@@ -91,9 +90,9 @@ asio::awaitable<Departure::Result> Departure::leave() {
 }
 
 asio::awaitable<bool> Departure::ask_to_be_removed() {
-  const auto leader = member_info(engine_.replica(), *engine_.replica().leader());
+  std::string leader = engine_.address_of(*engine_.replica().leader());
   Packet request(RemoveRequest{self_});
-  const auto answer = co_await client::ask_once(leader.address, std::move(request), removed_within);
+  const auto answer = co_await client::ask_once(std::move(leader), std::move(request), removed_within);
   if (!answer) {
     last_obstacle_ = answer.error().what;
     co_return false;

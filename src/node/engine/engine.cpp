@@ -7,6 +7,7 @@
 
 #include "base/assert.hpp"
 #include "base/wall_clock.hpp"
+#include "node/report/refusals.hpp"
 #include "state/state_encoding.hpp"
 #include "state/store_encoding.hpp"
 #include "storage/archive/manifest.hpp"
@@ -244,6 +245,11 @@ void Engine::on_durable(RecordNumber upto) {
   const Step step(*this);
   step->on_durable(upto);
   cache_.on_durable(replica_.durable());
+}
+
+std::string Engine::address_of(NodeId member) const {
+  std::string linked = events_.linked_at(member);
+  return linked.empty() ? member_info(replica_, member).address : linked;
 }
 
 void Engine::stop() {

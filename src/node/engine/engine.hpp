@@ -37,6 +37,8 @@ class Engine {
     std::function<void(std::vector<replication::RepairedEntry>)> on_repaired;
     std::function<void(const std::string&)> on_notice;
     std::function<void()> on_step;  // after each step whose output was handed on
+    // Returns the IP:PORT of the working link to that member, or an empty text.
+    std::function<std::string(NodeId)> linked_at = [](NodeId) { return std::string(); };
   };
 
   Engine(asio::io_context& io, const replication::Options& options, const replication::StableState& stable,
@@ -102,6 +104,8 @@ class Engine {
   // When the step that goes on, or the last one, began: the clock is read once for all that comes together.
   std::chrono::steady_clock::time_point step_began() const { return step_began_; }
   const replication::Replica& replica() const { return replica_; }
+  // Returns where to dial a member. A working link is preferred to the host name, since DNS may be down.
+  std::string address_of(NodeId member) const;
   bool is_stopped() const { return stopped_; }
   const EntryCache& cache() const { return cache_; }
   Offset first_offset() const { return first_offset(messages_part); }  // messages before it are dropped

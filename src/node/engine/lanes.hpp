@@ -16,7 +16,6 @@
 
 #include "node/engine/engine.hpp"
 #include "node/engine/leader_line.hpp"
-#include "node/report/refusals.hpp"
 #include "transport/coroutine.hpp"
 
 namespace bellwether::node {
@@ -47,8 +46,7 @@ class Lanes {
     const auto leader = engine_.replica().leader();
     if (!leader || leader == leader_) return;
     leader_ = leader;
-    const auto address = member_info(engine_.replica(), *leader).address;
-    for (const LeaderLine::Pointer& lane : all_) lane->on_leader(address);
+    for (const LeaderLine::Pointer& lane : all_) lane->on_leader(*leader);
   }
 
  private:

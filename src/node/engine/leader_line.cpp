@@ -97,6 +97,9 @@ asio::awaitable<Packet> LeaderLine::carry(Packet request, Clock::time_point bega
     const Packet* answer = attempt.answer ? &*attempt.answer : nullptr;
     if (answer == nullptr) {
       if (attempt.may_be_done) attempts.on_silence(leader);
+      if (!attempt.unreached.empty())
+        last = refusal(ErrorCode::no_leader, "this member cannot connect to the leader: " + attempt.unreached,
+                       "try again soon");
     } else if (const auto* error = std::get_if<ErrorAnswer>(answer)) {
       last = in_own_words(*error);
       // The log that is there may be the one that an earlier attempt has made.
@@ -167,8 +170,7 @@ asio::awaitable<LeaderLine::Attempt> LeaderLine::ask(Packet request) {
       (std::holds_alternative<RenewRequest>(request) ? renewal_confirmed_within : leader_answers_within) +
       client::time_to_send(body_bytes(request));
   if (*leader == self_) co_return co_await ask_here(std::move(request), within);
-  std::string address = member_info(engine_.replica(), *leader).address;
-  co_return co_await ask_at(std::move(address), std::move(request), within);
+  co_return co_await ask_at(*leader, std::move(request), within);
 }
 
 asio::awaitable<void> LeaderLine::pause() {
@@ -176,8 +178,8 @@ asio::awaitable<void> LeaderLine::pause() {
   co_await timer.async_wait(transport::as_result);
 }
 
-void LeaderLine::on_leader(const std::string& address) {
-  if (connection_ && connection_->address() != address) connection_->close();
+void LeaderLine::on_leader(NodeId leader) {
+  if (connection_ && connected_to_ != leader) connection_->close();
 }
 
 asio::awaitable<LeaderLine::Attempt> LeaderLine::ask_here(Packet request, std::chrono::milliseconds within) {
@@ -246,16 +248,21 @@ std::optional<replication::RequestId> LeaderLine::submit(Asker asker, const Pack
   return id;
 }
 
-asio::awaitable<LeaderLine::Attempt> LeaderLine::ask_at(std::string address, Packet request,
+asio::awaitable<LeaderLine::Attempt> LeaderLine::ask_at(NodeId leader, Packet request,
                                                         std::chrono::milliseconds within) {
   Attempt attempted;
-  if (connection_ && connection_->address() != address) {
+  if (connection_ && connected_to_ != leader) {
     connection_->close();
     connection_.reset();
   }
   if (!connection_) {
+    std::string address = engine_.address_of(leader);
     auto opened = co_await client::MemberConnection::open(std::move(address), connect_within);
-    if (!opened) co_return attempted;
+    if (!opened) {
+      attempted.unreached = opened.error().what;
+      co_return attempted;
+    }
+    connected_to_ = leader;
     connection_ = *std::move(opened);
     connection_->mark_as_member_link();
   }

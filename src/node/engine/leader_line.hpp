@@ -32,13 +32,15 @@ class LeaderLine : public std::enable_shared_from_this<LeaderLine> {
   // RenewRequest that has waited since `began`. Returns the answer that belongs to it, or an ErrorAnswer.
   // The line numbers commands, and appends that have neither a producer nor a key.
   asio::awaitable<Packet> carry(Packet request, Clock::time_point began);
-  // Closes the connection if it leads to another member than the one that leads now, at this address.
-  void on_leader(const std::string& address);
+  // Closes the connection if it leads to another member than the one that leads now.
+  void on_leader(NodeId leader);
 
  private:
   struct Attempt {
     std::optional<Packet> answer;
     bool may_be_done = false;  // the request was sent, and no answer came
+    // This text says why there is no connection to the leader.
+    std::string unreached;
   };
 
   Packet numbered(Packet request, const client::Attempts& attempts);
@@ -46,7 +48,7 @@ class LeaderLine : public std::enable_shared_from_this<LeaderLine> {
   asio::awaitable<Attempt> ask(Packet request);
   asio::awaitable<void> pause();
   asio::awaitable<Attempt> ask_here(Packet request, std::chrono::milliseconds within);
-  asio::awaitable<Attempt> ask_at(std::string address, Packet request, std::chrono::milliseconds within);
+  asio::awaitable<Attempt> ask_at(NodeId leader, Packet request, std::chrono::milliseconds within);
   // Returns nullopt if the asker was refused at once.
   std::optional<replication::RequestId> submit(Asker asker, const Packet& request);
   asio::awaitable<std::optional<replication::RequestId>> submit_in_turn(Asker asker, Packet request);
@@ -57,6 +59,7 @@ class LeaderLine : public std::enable_shared_from_this<LeaderLine> {
   client::Numbering numbering_;
   Clock::time_point succeeded_at_;
   client::MemberConnection::Pointer connection_;
+  NodeId connected_to_ = nobody;
   transport::Wakeup wakeup_;
 };
 

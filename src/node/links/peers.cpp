@@ -75,6 +75,11 @@ transport::PeerLink& Peers::link_for_urgent_messages(const Peer& peer) {
                                                                                       : *peer.link;
 }
 
+bool Peers::is_up(NodeId peer) const {
+  const auto found = peers_.find(peer);
+  return found != peers_.end() && found->second.link->is_up() && !found->second.link->is_stalled();
+}
+
 bool Peers::is_down(NodeId peer) const {
   const auto found = peers_.find(peer);
   return found != peers_.end() && !found->second.is_heard && found->second.link->is_down();

@@ -39,6 +39,7 @@ class Peers {
   void on_hello(const Hello& hello);      // heard on an accepted connection, which lives until
   void on_silent(NodeId peer);            // no accepted connection of that node is left
   void send(NodeId to, Message message);  // drops it while there is no link
+  bool is_up(NodeId peer) const;
   // Returns true if the packets to that node's machine get lost.
   bool is_stalled(NodeId peer) const;
   // Returns true if that node's process is known not to run.
