@@ -10,6 +10,7 @@
 #include "base/version.hpp"
 #include "base/wall_clock.hpp"
 #include "node/joining/kept_copies.hpp"
+#include "node/joining/start_check.hpp"
 #include "node/options/host_names.hpp"
 #include "node/report/exit_status.hpp"
 #include "node/report/log.hpp"
@@ -120,8 +121,7 @@ Node::Node(asio::io_context& io, const Options& options, storage::DataDirectory&
                events_.other_limits),
       dispatcher_(io, own_, engine_, service_, inbound_, metrics, dispatcher_events()),
       link_watch_(io, own_.address, addresses_.wanted(), refusals_),
-      recovered_elsewhere_(options.seeds_are_given ? seed_addresses(options) : std::vector<std::string>(),
-                           options.rejoin),
+      recovered_elsewhere_(given_clusterip(options), options.rejoin),
       rejoins_(options.rejoin),
       is_dev_(options.is_dev),
       search_(io, seed_addresses(options),
@@ -149,12 +149,6 @@ Node::Node(asio::io_context& io, const Options& options, storage::DataDirectory&
   if (is_dev_) engine_.advance_clock(options.heartbeat);
   metrics_.add([this](metrics::Exposition& exposition) { tell_metrics(exposition); });
   if (options.bucket) service_.start_backup(io, options, identity_.cluster);
-}
-
-void Node::on_start(const std::vector<Inquiry::Finding>& findings) {
-  claims_.on_start(findings);
-  if (rejoins_) recovered_elsewhere_.hear(own_.cluster, findings);
-  follow_successors();
 }
 
 StatusSource Node::status_source(const Options& options, const SecurityWatch& door) const {
@@ -193,6 +187,7 @@ Engine::Events Node::engine_events() {
   };
   events.on_notice = [](const std::string& text) { log::info(text); };
   events.on_step = [this] { on_step(); };
+  events.linked_at = [this](NodeId peer) { return peers_.is_up(peer) ? peers_.reached_at(peer) : ""; };
   return events;
 }
 
@@ -243,9 +238,10 @@ Dispatcher::Events Node::dispatcher_events() {
 AddressClaims::Events Node::claim_events() {
   AddressClaims::Events events;
   events.tail_state = [this]() -> const state::Tables& { return engine_.replica().tail_state(); };
-  events.give_way = [this](const Successor& claimant, bool joins) {
-    if (!departure_)
-      give_up_cluster(joins ? std::optional(claimant) : std::nullopt, exit_status::other_history);
+  events.on_claimed = [this](const Result<void>& stored) {
+    if (departure_ || is_given_up_) return;
+    give_up_cluster();
+    events_.on_claimed(stored);
   };
   return events;
 }
@@ -473,18 +469,14 @@ void Node::follow_successors() {
   const auto successors =
       recovered_elsewhere_.on_step(engine_.replica().leader().has_value(), RecoveredElsewhere::Clock::now());
   if (successors.empty() || departure_ || removed_ || is_given_up_) return;
-  const bool joins = rejoins_ && successors.size() == 1;
-  // The old cluster may have acknowledged writes since this start, which the successor lacks.
-  (!joins ? log::fatal : had_leader_ ? log::warn : log::info)(given_up(identity_.cluster, successors, joins));
-  give_up_cluster(joins ? std::optional(successors.front()) : std::nullopt, exit_status::failed);
+  give_up_cluster();
+  events_.on_successors(successors, had_leader_);
 }
 
-void Node::give_up_cluster(std::optional<Successor> to_join, int status) {
+void Node::give_up_cluster() {
   is_given_up_ = true;
-  successor_ = std::move(to_join);
   service_.tails().end_all("leaving");
   engine_.stop();
-  events_.on_exit(status);
 }
 
 // Nothing is handed over: the members do not hear this process.

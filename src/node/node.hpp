@@ -50,6 +50,9 @@ class Node {
   struct Events {
     std::function<void(int status)> on_exit;  // the program's exit status; once
     std::function<void()> on_revoked;         // the keyring refuses other names than before
+    // With either of these two events the node has stopped serving, and start_table.hpp decides what follows.
+    std::function<void(std::vector<Successor>, bool had_leader)> on_successors;
+    std::function<void(const Result<void>& stored)> on_claimed;
     OtherLimits other_limits = {};
   };
 
@@ -57,8 +60,6 @@ class Node {
        storage::Identity identity, storage::LogStore& store, const replication::StableState& stable,
        Metrics& metrics, const SecurityWatch& door, Events events);
 
-  // Takes what the start has found. The node may stop for it, before it has voted or served a client.
-  void on_start(const std::vector<Inquiry::Finding>& findings);
   transport::PacketHandler& packets() { return dispatcher_; }
   service::Service& service() { return service_; }
   void on_durable(RecordNumber upto) { engine_.on_durable(upto); }
@@ -70,8 +71,6 @@ class Node {
   bool gives_up_its_log() const { return gives_up_its_log_; }
   // It was leaving when an earlier process ended, and hears now that the cluster had removed it: it can join again.
   bool had_left() const { return identity_.membership == storage::Membership::left && !departure_; }
-  // Returns the other cluster that this node has stopped in order to join.
-  const std::optional<Successor>& successor() const { return successor_; }
 
  private:
   StatusSource status_source(const Options& options, const SecurityWatch& door) const;
@@ -96,7 +95,7 @@ class Node {
   void on_other_history();
   void on_left_behind();
   void follow_successors();
-  void give_up_cluster(std::optional<Successor> to_join, int status);
+  void give_up_cluster();
   void on_stolen_id(NodeId peer);
   void mark(storage::Membership membership);  // in the directory, with the members that there are now
   void write_membership(storage::Membership membership);
@@ -130,7 +129,6 @@ class Node {
   RecoveredElsewhere recovered_elsewhere_;
   const bool rejoins_;  // --rejoin
   const bool is_dev_;
-  std::optional<Successor> successor_;
   bool is_given_up_ = false;
   MemberSearch search_;
   OtherClusters other_clusters_;

@@ -1,12 +1,9 @@
 #include "node/program.hpp"
 
-#include <algorithm>
-#include <asio/co_spawn.hpp>
 #include <asio/post.hpp>
 #include <chrono>
 #include <csignal>
 #include <cstdlib>
-#include <exception>
 #include <utility>
 #include <variant>
 
@@ -15,16 +12,12 @@
 #include "login/login_service.hpp"
 #include "node/descriptors.hpp"
 #include "node/dev_mode.hpp"
-#include "node/joining/join_messages.hpp"
 #include "node/joining/kept_copies.hpp"
-#include "node/joining/other_machines.hpp"
 #include "node/joining/start_check.hpp"
 #include "node/report/log.hpp"
-#include "node/report/refusals.hpp"
 #include "node/report/story.hpp"
 #include "settings/data_owner.hpp"
 #include "storage/files/folder.hpp"
-#include "transport/address.hpp"
 #include "transport/coroutine.hpp"
 #include "transport/credentials.hpp"
 
@@ -32,14 +25,8 @@ namespace bellwether::node {
 namespace {
 
 constexpr std::chrono::milliseconds last_answers_within{50};
-// Members dial a missing member again within this time (transport/peer_link.cpp).
-constexpr std::chrono::milliseconds dialled_within{990};
-constexpr std::chrono::milliseconds successor_answers_within{2'000};
-constexpr std::chrono::milliseconds successor_asked_every{250};
 constexpr std::chrono::seconds progress_every{2};
 constexpr std::chrono::seconds patience_with_progress{60};
-constexpr std::chrono::milliseconds who_is_there_within{
-    500};  // as long as a start is held up by dead addresses
 
 std::string in_mib(std::uint64_t bytes) { return std::to_string(bytes / (1024 * 1024)) + " MiB"; }
 
@@ -81,19 +68,20 @@ Program::Program(Options options, MakeLanguages make_languages, EnvironmentLooku
       manager_(io_, environment),
       places_(environment, options_.port),
       steps_(options_.heartbeat, &tell_long_step),
-      data_(options_, disk_events(), progress_reports(manager_)) {}
+      data_(options_, disk_events(), progress_reports(manager_)),
+      startup_(io_, options_, data_, reception_, manager_.is_there(), startup_events()) {}
 
 Program::~Program() = default;
 
 int Program::run() {
   start_step.begin();
   pool_receive_buffers();
-  if (did(data_.open()) && listen()) {
+  if (did(data_.open()) && startup_.accepts_directory() && listen()) {
     watch_signals();
     stop_deadline_.emplace();
     watch_rotations();
     manager_.ready([this] { return standing(); });
-    options_.is_dev ? begin_alone() : begin();
+    options_.is_dev ? begin_alone() : startup_.begin(listener_->address().to_string());
     run_handlers();
   }
   logins_.reset();
@@ -101,7 +89,7 @@ int Program::run() {
   data_.close();
   const bool may_rejoin =
       options_.rejoin && !ends_by_ && ((node_ && node_->was_removed_while_away()) || begins_to_join_anew());
-  joins_anew_ = may_rejoin || (!ends_by_ && node_ && (node_->had_left() || begins_to_join_successor()));
+  joins_anew_ = !ends_by_ && (joins_anew_ || may_rejoin || (node_ && node_->had_left()));
   node_.reset();
   return status_;
 }
@@ -109,13 +97,6 @@ int Program::run() {
 void Program::run_handlers() {
   steps_.begin_on_this_thread();
   while (io_.run_one() > 0) steps_.end_step();
-}
-
-bool Program::begins_to_join_successor() {
-  if (!node_ || !node_->successor()) return false;
-  const auto begun = data_.begin_joining(*node_->successor());
-  if (!begun) log::fatal(begun.error().why);
-  return begun.has_value();
 }
 
 bool Program::begins_to_join_anew() {
@@ -150,7 +131,6 @@ bool Program::listen() {
   }
   door_->start();
   listener_->start();
-  founding_timer_.expires_after(dialled_within);
   return true;
 }
 
@@ -236,86 +216,22 @@ void Program::begin_alone() {
   transport::start_coroutine(io_.get_executor(), announce_when_ready(service_, options_.advertise));
 }
 
-// ---- what the others say before this node does anything
-void Program::begin() {
-  const auto members = other_members();
-  auto addresses = addresses_to_ask(options_, members);
-  if (!members) {
-    plan_ = plan_to_join(options_, data_.token(), data_.identity(), data_.rejoin());
-    reception_.joins_as(data_.token(), options_.advertise);
-    reception_.may_start_cluster(plan_.search.starts_cluster_otherwise);
-    addresses.insert(addresses.end(), plan_.search.seeds.begin(), plan_.search.seeds.end());
-  }
-  auto done = [this](const Findings& findings) {
-    if (!exiting_) on_findings(findings);
+Startup::Events Program::startup_events() {
+  Startup::Events events;
+  events.on_member = [this] {
+    start_node();
+    if (ends_by_ && !exiting_) node_->depart(*ends_by_);
   };
-  const auto within = members && options_.rejoin ? successor_answers_within : who_is_there_within;
-  std::make_shared<Inquiry>(io_, std::move(addresses), within, std::move(done))->start();
-}
-
-void Program::on_findings(Findings findings) {
-  start_step.begin();
-  if (const auto obstacle = why_not_to_start(options_, findings)) return fail(*obstacle);
-  if (awaits_successor(findings)) {
-    inquiry_timer_.expires_after(successor_asked_every);
-    return inquiry_timer_.async_wait([this](const std::error_code& error) {
-      if (!error && !exiting_) begin();
-    });
-  }
-  const auto others = other_members();
-  const std::string cluster = others ? data_.identity()->cluster : plan_.request.cluster;
-  Findings of_cluster = findings;
-  if (!cluster.empty())
-    std::erase_if(of_cluster, [&](const auto& finding) { return finding.status.cluster != cluster; });
-  if (const auto obstacle = why_not_to_join(of_cluster)) return fail(*obstacle);
-  if (!others) findings = of_cluster;
-  if (!is_reached_from_here_only(options_, listener_->address().to_string())) return go_on(findings);
-  auto members =
-      addresses_of_members(others ? likely_addresses(options_, *others) : plan_.search.seeds, of_cluster);
-  auto done = [this, findings](const std::exception_ptr& exception,
-                               const std::vector<std::string>& elsewhere) {
-    if (exception) transport::report_exception(exception, "looking where the members are");
-    if (exiting_) return;
-    if (!elsewhere.empty())
-      return fail(out_of_reach(options_, listener_->address().to_string(), elsewhere), exit_status::usage);
-    go_on(findings);
+  events.on_newcomer = [this] {
+    if (options_.data_directory_is_given) return;
+    const auto text = data_elsewhere(places_.besides(data_.directory().path()));
+    if (!text.empty()) log::warn(text);
   };
-  asio::co_spawn(io_, on_other_machines(std::move(members), who_is_there_within), std::move(done));
-}
-
-// Returns the addresses that the log has, or nullopt if this node is no member.
-std::optional<std::vector<std::string>> Program::other_members() {
-  if (!data_.is_member()) return std::nullopt;
-  std::vector<std::string> addresses;
-  for (const auto& [id, member] : data_.log()->state.decided_state().members().all()) {
-    if (id != data_.identity()->id) addresses.push_back(member.address);
-  }
-  return addresses;
-}
-
-// The survivor of a recovery may be starting, too, and nodes with --rejoin would revive the old cluster meanwhile (F3).
-bool Program::awaits_successor(const Findings& findings) {
-  const auto others = other_members();
-  if (!options_.rejoin || !others || others->empty()) return false;
-  const std::string& cluster = data_.identity()->cluster;
-  const auto has_leader = [&](const auto& finding) {
-    return finding.status.cluster == cluster && finding.status.leader;
-  };
-  if (std::ranges::any_of(findings, has_leader) || !successors_among(cluster, findings).empty()) return false;
-  const auto now = std::chrono::steady_clock::now();
-  if (!awaits_successor_until_) {
-    log::info(
-        "--rejoin: this node looks for a recovered cluster until --join-timeout, and otherwise resumes as "
-        "the same member");
-    awaits_successor_until_ = now + options_.join_timeout;
-  }
-  return now < *awaits_successor_until_;
-}
-
-void Program::go_on(const Findings& findings) {
-  start_step.begin();
-  if (data_.is_member()) return start_node(findings);
-  join(findings);
+  events.on_step = [] { start_step.begin(); };
+  events.restart = [this] { restart(); };
+  events.fail = [this](const Obstacle& obstacle) { fail(obstacle.why, obstacle.status); };
+  events.on_ended = [this] { exit(exit_status::done); };
+  return events;
 }
 
 void Program::on_durable(RecordNumber upto) {
@@ -364,107 +280,7 @@ storage::LogStore::Events Program::disk_events() {
   return events;
 }
 
-// ---- becoming a member
-void Program::join(const Findings& findings) {
-  // Before anybody is asked for an id: one that was given to a node that cannot use its directory is never used.
-  if (!did(data_.make_way_for_join())) return;
-  const auto& identity = data_.identity();
-  if (identity && identity->membership == storage::Membership::removed) {
-    log::info("--rejoin: " + name_of(identity->id) +
-              " was removed from its cluster; this node joins it again as a new member");
-  } else if (!identity && !data_.rejoin()) {
-    introduce(findings);
-  }
-  if (!findings.empty()) {  // the cluster that was found is the one to join, whatever happens meanwhile
-    plan_.request.cluster = findings.front().status.cluster;
-    plan_.search.starts_cluster_otherwise = false;
-  }
-  joiner_ = std::make_shared<Joiner>(io_, plan_.request, plan_.search,
-                                     [this](Joiner::Outcome outcome) { on_joined(std::move(outcome)); });
-  // The joiner may finish at once, and start_cluster() then releases it.
-  const std::shared_ptr<Joiner> joiner = joiner_;
-  joiner->start();
-}
-
-void Program::introduce(const Findings& findings) {
-  const auto& directory = data_.directory().path();
-  log::info(introduction(options_, directory, plan_.search, findings));
-  if (options_.data_directory_is_given) return;
-  if (const auto text = data_elsewhere(places_.besides(directory)); !text.empty()) log::warn(text);
-}
-
-void Program::on_joined(Joiner::Outcome outcome) {
-  start_step.begin();
-  if (exiting_) return;
-  if (const auto* joined = std::get_if<Joined>(&outcome)) {
-    become_member(*joined);
-    if (ends_by_ && node_) node_->depart(*ends_by_);
-    return;
-  }
-  if (std::holds_alternative<Joiner::Undecided>(outcome)) {
-    return fail(
-        "stopped while it joined, and no member said in time whether this node is one now. It is one if "
-        "bellwetherctl members shows " +
-        options_.advertise + ": then start it again, or remove it with bellwetherctl remove ID");
-  }
-  if (ends_by_) return exit(exit_status::done);
-  if (const auto* refused = std::get_if<Joiner::Refused>(&outcome))
-    return fail("the join was refused: " + refused->why);
-  on_nobody(std::get<Joiner::Unreached>(outcome));
-}
-
-void Program::become_member(const Joined& joined) {
-  if (did(data_.become(joined))) start_node();
-}
-
-void Program::on_nobody(const Joiner::Unreached& outcome) {
-  const std::string& tried = outcome.tried;
-  if (data_.rejoin()) {
-    return fail("this node joins again as a new member (--rejoin), and no member could be reached: " + tried +
-                    "; start the others first, or name one by --clusterip. What is in its directory "
-                    "stays as it is until then",
-                exit_status::nobody_to_join);
-  }
-  if (const auto& identity = data_.identity()) {
-    const auto* how = identity->membership == storage::Membership::left ? " left" : " was removed from";
-    return fail(name_of(identity->id) + how + " its cluster, and no member could be reached: " + tried +
-                    "; start one of the members that remained first: " + names_of(identity->contacts),
-                exit_status::nobody_to_join);
-  }
-  if (plan_.search.starts_cluster_otherwise) return start_cluster();
-  if (outcome.has_met_strangers) {
-    return fail("no member admitted this node: " + tried +
-                    ". A node of the same cluster needs the same --secret file: copy it from a member to "
-                    "this machine",
-                exit_status::nobody_to_join);
-  }
-  fail(nobody_to_join(plan_.search, tried, manager_.is_there()), exit_status::nobody_to_join);
-}
-
-// This node may be a member that has lost its disk. Its cluster then dials it, and must not get a rival.
-void Program::start_cluster() {
-  joiner_.reset();
-  founding_timer_.async_wait([this](const std::error_code& error) {
-    if (error || exiting_) return;
-    start_step.begin();
-    if (const auto& hello = reception_.last_hello()) return join_instead(*hello);
-    if (did(data_.found_cluster())) start_node();
-  });
-}
-
-void Program::join_instead(const Hello& hello) {
-  log::warn("this node creates no cluster, because " + name_of(hello.from) + " (" + hello.address +
-            ") of a running cluster expects " + name_of(hello.to) +
-            " at this address. It joins that cluster as a new member. "
-            "For a separate cluster, use another --myport");
-  options_.make_master_on_error = false;
-  options_.seeds.clear();
-  if (const auto member = transport::parse_address(hello.address)) options_.seeds.push_back(*member);
-  options_.seeds_are_given = true;
-  begin();
-}
-
-void Program::start_node(const Findings& findings) {
+void Program::start_node() {
   const storage::Identity& identity = *data_.identity();
   storage::LogStore::Opened& opened = *data_.log();
   // The state that was read at the start would keep in memory whatever is changed from now on.
@@ -481,6 +297,12 @@ void Program::start_node(const Findings& findings) {
   if (logins_) logins_->keep_keys_in(data_.directory().path());
   Node::Events events;
   events.on_exit = [this](int status) { exit(status); };
+  events.on_successors = std::bind_front(&Startup::on_successors, &startup_);
+  events.on_claimed = [this](const Result<void>& stored) {
+    if (stored) return restart();
+    fail("another cluster has a member at this node's address, which this node cannot record: " +
+         stored.error().what);
+  };
   events.other_limits = [this](const state::Store& store) {
     const transport::Listener::Use use = listener_->use();
     const LimitUse connections{"connections",
@@ -495,7 +317,6 @@ void Program::start_node(const Findings& findings) {
   events.on_revoked = [this] { asio::post(io_, [this] { listener_->close_to_former(*options_.keyring); }); };
   node_ = std::make_unique<Node>(io_, options_, data_.directory(), identity, *opened.store, stable, metrics_,
                                  *door_, std::move(events));
-  node_->on_start(findings);
   if (exiting_) return;
   service_.hand_over_to(node_->service());
   reception_.hand_over_to(node_->packets());
@@ -532,7 +353,7 @@ void Program::watch_rotations() {
 }
 
 std::string Program::standing() {
-  if (!node_) return joiner_ ? joiner_->standing() : "starts";
+  if (!node_) return startup_.standing();
   const Packet answer = node_->service().status();
   return in_short(std::get<StatusAnswer>(answer));
 }
@@ -547,7 +368,11 @@ void Program::on_signal(int signal) {
   const bool leave = signal == SIGINT || options_.leave_on_terminate;
   ends_by_ = leave ? Departure::Way::leave : Departure::Way::stop;
   if (node_ && !exiting_) return node_->depart(*ends_by_);
-  if (joiner_ && !exiting_) return joiner_->end_soon();
+  if (exiting_ || !startup_.end_soon()) exit(exit_status::done);
+}
+
+void Program::restart() {
+  if (!exiting_) joins_anew_ = true;
   exit(exit_status::done);
 }
 
@@ -566,6 +391,7 @@ bool Program::did(const OwnData::Done& done) {
 void Program::exit(int status) {
   if (std::exchange(exiting_, true)) return;
   status_ = status;
+  startup_.stop();
   traces_.hurry();
   if (listener_) {
     listener_->stop();

@@ -17,12 +17,10 @@
 #include "node/engine/durable_signal.hpp"
 #include "node/file_watch.hpp"
 #include "node/joining/data_places.hpp"
-#include "node/joining/inquiry.hpp"
-#include "node/joining/join_plan.hpp"
-#include "node/joining/joiner.hpp"
 #include "node/joining/own_data.hpp"
 #include "node/joining/reception.hpp"
 #include "node/joining/service_reception.hpp"
+#include "node/joining/startup.hpp"
 #include "node/node.hpp"
 #include "node/options/host_names.hpp"
 #include "node/options/options.hpp"
@@ -62,36 +60,20 @@ class Program {
   ~Program();
 
   int run();  // the exit status
-  // After run(): run another Program, which joins as a new member. This node had been leaving when it ended the last time; or
-  // it was removed while it was away, or its cluster recovered without it, and --rejoin is given; or it gives way to the
-  // cluster that claims its address.
+  // Returns true after run() if the directory has changed so that another Program has to start on it.
   bool is_to_join_anew() const { return joins_anew_; }
 
  private:
   void run_handlers();
-  bool begins_to_join_successor();
   bool begins_to_join_anew();
   bool listen();
   bool listen_for_dns(const Languages& languages);
   void close_door();
   void accept_logins();
   void tell_connections(metrics::Exposition& exposition) const;  // of a scrape
-  using Findings = std::vector<Inquiry::Finding>;
   void begin_alone();
-  void begin();
-  void on_findings(Findings findings);
-  std::optional<std::vector<std::string>> other_members();
-  bool awaits_successor(const Findings& findings);
-  void go_on(const Findings& findings);
-
-  void join(const Findings& findings);
-  void introduce(const Findings& findings);  // of a node without data
-  void on_joined(Joiner::Outcome outcome);
-  void become_member(const Joined& joined);
-  void on_nobody(const Joiner::Unreached& outcome);
-  void start_cluster();
-  void join_instead(const Hello& hello);
-  void start_node(const Findings& findings = {});
+  Startup::Events startup_events();
+  void start_node();
 
   void on_durable(RecordNumber upto);
   storage::LogStore::Events disk_events();
@@ -102,6 +84,7 @@ class Program {
   void on_signal(int signal);
   void fail(const std::string& why, int status = exit_status::failed);
   bool did(const OwnData::Done& done);  // false: this process ends for that reason
+  void restart();
   void exit(int status);
 
   Options options_;
@@ -114,9 +97,6 @@ class Program {
   asio::signal_set signals_{io_};
   std::optional<StopDeadline> stop_deadline_;
   asio::signal_set rotations_{io_};
-  asio::steady_timer founding_timer_{io_};
-  asio::steady_timer inquiry_timer_{io_};
-  std::optional<std::chrono::steady_clock::time_point> awaits_successor_until_;
   asio::steady_timer exit_timer_{io_};
   int status_ = exit_status::done;
   bool exiting_ = false;
@@ -132,8 +112,7 @@ class Program {
   std::unique_ptr<AccessFiles> access_files_;  // of a closed node
   std::shared_ptr<login::LoginService> logins_;
   std::shared_ptr<void> companion_;  // of the languages
-  JoinPlan plan_;                    // of a node that is no member
-  std::shared_ptr<Joiner> joiner_;
+  Startup startup_;
   std::unique_ptr<Node> node_;
   std::optional<Departure::Way> ends_by_;  // since the first signal
   bool joins_anew_ = false;

@@ -16,7 +16,7 @@ class LostVolume(ClusterTest):
         for node in self.cluster.nodes:
             node.kill()
         self.first.data.rename(self.first.directory / "unmounted")
-        self.first.start(*self.first.flags, *flags)
+        self.first.start("--makeMasterOnError", "--join-timeout", "1", *flags)
         self.cluster.wait_until_serving()
 
     def start_others(self):
@@ -38,6 +38,20 @@ class LostVolume(ClusterTest):
         Access(self.addCleanup).use(self.addCleanup)
         self.lose_it()
         self.start_others()
+        self.is_a_member_again()
+
+    def test_an_unused_founder_joins_the_cluster_that_its_clusterip_leads_to(self):
+        self.lose_it()
+        self.first.stop()
+        second, third = self.others
+        self.first.start("--makeMasterOnError", "--clusterip", second.address)
+        self.cluster.wait_until_serving()
+        # A service manager restarts a node after this status, so the order of the others' starts does not matter.
+        third.start()
+        self.assertEqual(3, self.first.wait_for_exit())
+        self.assertIn(f"--clusterip {third.address}", self.first.said())
+        until(second.start().leader_id, "the majority has a leader")
+        self.first.start()
         self.is_a_member_again()
 
     def test_two_empty_nodes_of_five_stop_serving_beside_the_majority(self):

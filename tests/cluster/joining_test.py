@@ -12,16 +12,30 @@ from harness.waiting import until
 
 
 class FirstNode(ClusterTest):
-    def test_with_an_empty_disk_joins_the_cluster_that_dials_it(self):
-        """It created a second cluster, and granted locks that were held."""
+    def lose_disk(self):
         first, second, _ = self.cluster.start(3)
         self.cluster.wait_until_whole(3)
         first.kill()
         shutil.rmtree(first.data)
-        first.start()
+        return first, second
+
+    def test_with_an_empty_disk_joins_the_cluster_that_dials_it(self):
+        """It created a second cluster, and granted locks that were held."""
+        first, second = self.lose_disk()
+        first.start("--makeMasterOnError", "--join-timeout", "1")
         until(lambda: self.cluster.is_voter(first), "the node votes")
         self.assertEqual((4, second.status()["cluster"]), (first.id, first.status()["cluster"]))
         self.assertIn("creates no cluster", first.said())
+
+    def test_that_names_only_itself_joins_no_cluster_that_dials_it(self):
+        """Its clients overwrote the keys of a cluster that had used the address before."""
+        first, second = self.lose_disk()
+        self.assertEqual(3, first.start().wait_for_exit())
+        self.assertIn(f"bellwetherctl remove {first.address} --clusterip", first.said())
+        processes.subprocess.run([self.cluster.program("bellwetherctl"), "remove", first.address, "--clusterip",
+                                  second.address], check=True, capture_output=True)
+        until(lambda: first.leader_id() if first.is_running() else not first.start(), "it creates a cluster")
+        self.assertNotEqual(second.status()["cluster"], first.status()["cluster"])
 
 
 class FourNodes(SharedClusterTest):

@@ -6,6 +6,7 @@ from unittest import mock
 
 from case import ClusterTest
 from harness.waiting import until
+from logs_restored_test import call
 from preload import preloaded
 
 
@@ -62,6 +63,8 @@ class RememberedAddress(NamesTest):
         for node in self.members:
             node.start()
         self.cluster.wait_until_whole(2)
+        for node in self.members:
+            call(node, "PUT", "kv/forwarded", "also by the follower")
         until(lambda: f"does not resolve; node 2 answers at {self.two.address}" in self.one.said(), "the log says so")
 
     def test_that_belongs_to_another_cluster_by_now_misleads_nobody(self):

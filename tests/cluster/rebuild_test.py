@@ -165,6 +165,29 @@ class Rebuild(BackupTest):
         self.write(node, 50)
         self.damage_each_kind_of_file(node, ".segment", ".index", ".checkpoint", ".packed", ".manifest", ".json")
 
+    def test_neither_a_failed_rejoin_nor_a_missing_identity_blocks_the_recovery(self) -> None:
+        self.write(node := self.start_node(), 3)
+        stored = read(node, "orders")
+        node.stop()
+        (node.data / "identity.json").unlink()
+        self.assertEqual(3, node.start(*node.flags, "--rejoin").wait_for_exit())
+        self.assertIn(f"bellwetherctl recover --data-dir {node.data}", node.said())
+        self.recover(node).check_returncode()
+        self.assertTrue(self.starts(node), node.said())
+        self.assertEqual(stored, read(node, "orders"))
+
+    def test_damage_in_another_topic_costs_no_line_of_messages(self) -> None:
+        """The entries of `messages` have no offsets, so all that preceded an unreadable entry were dropped."""
+        self.write(node := self.start_node(), 3)
+        call(node, "POST", "topics/photos/messages", "x" * 2000 + "photo" + "x" * 2000)
+        self.write(node, 3)
+        stored = read(node, "messages")
+        node.stop()
+        zero_sector(segment := files(node, "segment")[0], segment.read_bytes().index(b"xphotox"))
+        self.assertEqual(["photos"], re.findall(r"the topic (\w+) lacks", self.recover(node).stdout))
+        self.assertTrue(self.starts(node), node.said())
+        self.assertEqual(stored, read(node, "messages"))
+
     def test_the_best_of_three_damaged_members_becomes_the_cluster(self) -> None:
         nodes = self.cluster.start(3)
         self.name = nodes[0].status()["cluster"]

@@ -229,6 +229,32 @@ class Damaged(Recovering):
         self.assertEqual([*MESSAGES, *later[:3], b"goes on"], packets.tail(survivor.address))
 
 
+class ForgottenMember(Recovering):
+    """A member keeps running through the recovery, in the process in which it has joined or created the cluster."""
+
+    def recover_beside(self, *flags):
+        self.cluster.flags = list(flags)
+        first, survivor, lost = self.start_with_messages(3)
+        old = first.status()["cluster"]
+        survivor.kill()
+        lost.kill()
+        self.recovered(survivor, old)
+        survivor.start()
+        self.leads_alone(survivor, [old])
+        return first
+
+    def test_exits_and_keeps_its_directory(self):
+        forgotten = self.recover_beside()
+        self.assertEqual(1, forgotten.wait_for_exit())
+        self.assertIn("Start it with --rejoin", forgotten.said())
+        self.assertEqual([forgotten.data / "log"], list(forgotten.directory.rglob("log")))
+
+    def test_with_rejoin_joins_the_recovered_cluster(self):
+        forgotten = self.recover_beside("--rejoin")
+        until(lambda: forgotten.status().get("former") and self.cluster.is_voter(forgotten), "it has joined")
+        self.assertEqual(MESSAGES, packets.tail(forgotten.address))
+
+
 @thorough("the simulator shows it: scenarios two-survivors and wrong-survivor")
 class ThreeNodes(Recovering):
     def setUp(self):
@@ -243,10 +269,13 @@ class ThreeNodes(Recovering):
         for node in survivors:
             self.recovered(node, self.old)
         first, second = survivors
-        first.start(*FLAGS)
-        self.leads_alone(first, [self.old])
         second.start("--clusterip", first.address)
+        self.leads_alone(second, [self.old])
+        first.start("--clusterip", first.address)
         until(lambda: "both were recovered from " + self.old in second.said(), "it warns")
+        second.stop()
+        self.assertEqual(6, second.start().wait_for_exit())
+        second.start("--clusterip", second.address)
         names = [self.leads_alone(node, [self.old]) for node in survivors]
         self.assertNotEqual(*names)
         for node in survivors:

@@ -35,14 +35,15 @@ SUBJECTS = {
     "src/ctl": f"{BACKUPS} clients ctl_failover group_repair jobs keys_as_text kafka_transactions locks log_tools "
                "manual packaging reading recover retention_settings revocation secret services spellings storage "
                "typing_mistakes waits watch purge doctor beliefs published_ports logins_programs data_owner "
-               "one_address kafka_queue_tools wait_command",
+               "one_address kafka_queue_tools wait_command old_copies",
     "src/election": f"{FAILOVER} links",
     "src/json_input": "topic_copies keys_as_text console_calls",
     "src/library": "library examples start beliefs logins_programs",
     "src/login": "logins* route_choice start_files",
     "src/metrics": "metrics",
     "src/node/engine": f"{FAILOVER} {TOPICS} disk_faults full_disk repair retention isolation overload purge",
-    "src/node/joining": "joining founder morning rejoin recover names kubernetes old_copies forgotten_secret volume",
+    "src/node/joining": "joining founder lone_nodes morning rejoin recover names kubernetes old_copies "
+                        "forgotten_secret volume",
     "src/node/links": "bad_peer impostors links slow_links moving names levels",
     "src/node/options": "settings typing_mistakes packaging dev_mode published_ports",
     "src/node/reading": f"{TOPICS} reading proxy backup batches_in_messages kafka_fetch clock",

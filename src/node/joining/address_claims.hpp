@@ -23,34 +23,29 @@ class AddressClaims {
   using Findings = std::vector<Inquiry::Finding>;
   struct Events {
     std::function<const state::Tables&()> tail_state;
-    // The node has to stop serving at once. It then joins the claimant, or exits.
-    std::function<void(const Successor& claimant, bool joins)> give_way;
+    // The node has to stop serving at once. If the claim was stored, its next start decides what follows.
+    std::function<void(const Result<void>& stored)> on_claimed;
   };
 
   AddressClaims(asio::io_context& io, const Options& options, std::filesystem::path directory,
                 std::string cluster, Events events);
 
-  // Gives way again if an earlier process has done so, or for what the start has found at --clusterip.
-  void on_start(const Findings& findings);
   void on_hello_of_other_cluster(const Hello& hello, bool is_authenticated);
 
  private:
   void ask(const std::string& address, Inquiry::OnDone on_done);
   void examine(const Inquiry::Finding& caller, NodeId expected);
   void on_claim(const Inquiry::Finding& claimant);
-  void give_way(const Successor& claimant);
-  std::string describe(const Successor& claimant) const;
 
   asio::io_context& io_;
   const Options& options_;
   const std::filesystem::path directory_;
   const std::string cluster_;
   const Events events_;
-  std::optional<FoundingNote> note_;
+  const std::optional<FoundingNote> note_;
   // The log has warned of this cluster's claim.
   std::string warned_of_;
   bool is_asking_ = false;
-  bool has_given_way_ = false;
 };
 
 }  // namespace bellwether::node

@@ -30,6 +30,11 @@ Result<void> write_founding_note(const std::filesystem::path& directory, const F
   return storage::replace_text(folder, FoundingNote::file_name, text);
 }
 
+Result<void> store_claim(const std::filesystem::path& directory, const FoundingNote& note,
+                         const std::string& address, const Successor& claimant) {
+  return write_founding_note(directory, {note.cluster, note.founded_ms, address, claimant});
+}
+
 bool may_claim(const StatusAnswer& status) {
   const auto self = std::ranges::find(status.members, status.id, &MemberStatus::id);
   return self != status.members.end() && self->vote;

@@ -32,6 +32,9 @@ struct FoundingNote {
 std::optional<FoundingNote> read_founding_note(const std::filesystem::path& directory,
                                                const std::string& cluster);
 Result<void> write_founding_note(const std::filesystem::path& directory, const FoundingNote& note);
+// Adds to the note that `claimant` has a member at `address`, so that every later start knows it.
+Result<void> store_claim(const std::filesystem::path& directory, const FoundingNote& note,
+                         const std::string& address, const Successor& claimant);
 
 // Returns true if the status comes from a voter. A newcomer passes through the cluster's former members while it copies the
 // log, and dials their addresses. After a restore, those may belong to the running original.

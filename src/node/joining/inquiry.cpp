@@ -45,6 +45,9 @@ asio::awaitable<void> Inquiry::ask_one(std::string address, std::string replica)
   Packet question = StatusRequest{};
   const auto answer = co_await client::ask_once(replica, std::move(question), time_left());
   if (!answer) co_return;
+  if (const auto* error = std::get_if<ErrorAnswer>(&*answer);
+      error != nullptr && error->code == ErrorCode::no_leader && error->leader)
+    deciding_.push_back(error->leader->address);
   const auto* status = std::get_if<StatusAnswer>(&*answer);
   if (status == nullptr) co_return;
   if (replica == address) replica.clear();

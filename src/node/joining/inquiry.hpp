@@ -34,6 +34,8 @@ class Inquiry : public std::enable_shared_from_this<Inquiry> {
           OnDone on_done);
 
   void start();
+  // Returns the advertised addresses of the lone nodes that were deciding whether to resume (Reception::announce_deciding).
+  const std::vector<std::string>& deciding() const { return deciding_; }
 
  private:
   void begin(asio::awaitable<void> part);
@@ -50,6 +52,7 @@ class Inquiry : public std::enable_shared_from_this<Inquiry> {
   std::chrono::steady_clock::time_point began_;
   std::size_t under_way_ = 0;
   std::vector<Finding> findings_;
+  std::vector<std::string> deciding_;
 };
 
 }  // namespace bellwether::node

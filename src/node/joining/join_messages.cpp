@@ -2,6 +2,11 @@
 
 #include <chrono>
 
+#include "base/printable.hpp"
+#include "node/joining/founding_note.hpp"
+#include "node/report/refusals.hpp"
+#include "settings/shell_word.hpp"
+
 namespace bellwether::node {
 namespace {
 
@@ -33,6 +38,10 @@ std::string looks_around(const Joiner::Search& search) {
   return text + ", and starts a new cluster if none answers within " + std::to_string(seconds) + " s";
 }
 
+std::string origin_of(const std::vector<std::string>& former) {
+  return former.empty() ? "" : ", restored or recovered from " + printable(former.back());
+}
+
 }  // namespace
 
 std::string introduction(const Options& options, const std::filesystem::path& directory,
@@ -53,6 +62,58 @@ std::string nobody_to_join(const Joiner::Search& search, const std::string& trie
          listed(search.seeds, " or ") +
          " first, and then this one again. Only the first node of a new cluster is started with " +
          first_node;
+}
+
+std::string describe_claim(const Options& options, const Successor& claimant) {
+  return "the address " + options.advertise + " belongs to a member of cluster " +
+         printable(claimant.cluster) + ", as " + printable(names_of({claimant.member})) + " says";
+}
+
+std::string claimant_is_not_named(const Options& options, const Successor& claimant,
+                                  const std::filesystem::path& founded_in) {
+  const std::string member = printable(claimant.member.address);
+  return describe_claim(options, claimant) +
+         ", and --clusterip leads to no member of it. If that member's disk is not mounted, mount it. To "
+         "join that "
+         "cluster, start this node with --clusterip " +
+         member + ". For a separate cluster, use another address, or first run bellwetherctl remove " +
+         options.advertise + " --clusterip " + member +
+         (founded_in.empty() ? " and wait ten seconds"
+                             : " and delete " + (founded_in / FoundingNote::file_name).string());
+}
+
+std::string claim_needs_operator(const Options& options, const Successor& claimant,
+                                 const std::string& cluster, const std::filesystem::path& directory) {
+  const std::string own_flag = options.seeds_are_given ? ", without that cluster in --clusterip" : "";
+  return describe_claim(options, claimant) +
+         ". This node started without data while that cluster was away, and created cluster " + cluster +
+         ", which it no longer serves. Nothing is deleted: what clients have written since is only in " +
+         directory.string() + ", and a node with that --data-dir serves it on any other --myport" + own_flag +
+         ". If the member's disk is not mounted, mount it and start the node. Otherwise start it once with "
+         "--rejoin --clusterip " +
+         printable(claimant.member.address) +
+         ", which keeps this data aside and joins the older cluster. To keep the new cluster instead, "
+         "delete " +
+         (directory / FoundingNote::file_name).string() + " and start the node" + own_flag;
+}
+
+std::string two_clusters(const state::Tables& own, const Inquiry::Finding& other,
+                         const std::filesystem::path& directory) {
+  const std::size_t members = other.status.members.size();
+  return "there are two clusters, so this node does not start. " + directory.string() +
+         " belongs to the only member of cluster " + own.cluster() + " (" + std::to_string(own.applied()) +
+         " log entries" + origin_of(own.former()) + "), and --clusterip leads to " + other.own_address() +
+         " of cluster " + printable(other.status.cluster) + " (" + std::to_string(members) +
+         (members == 1 ? " member, " : " members, ") + std::to_string(other.status.decided) + " log entries" +
+         origin_of(other.status.former) +
+         "). Nothing was changed, and this directory may be the only copy of its data. To join the other "
+         "cluster, "
+         "move " +
+         settings::shell_word(directory.string()) +
+         " aside and start this node again: only one node needs a restored backup. To keep this cluster, "
+         "stop "
+         "the other one's nodes and move their directories aside. To run both, remove that address from "
+         "--clusterip or BELLWETHER_CLUSTERIP";
 }
 
 }  // namespace bellwether::node

@@ -8,7 +8,9 @@
 
 #include "node/joining/inquiry.hpp"
 #include "node/joining/joiner.hpp"
+#include "node/joining/recovered_elsewhere.hpp"
 #include "node/options/options.hpp"
+#include "state/tables.hpp"
 
 namespace bellwether::node {
 
@@ -20,5 +22,15 @@ std::string introduction(const Options& options, const std::filesystem::path& di
 // Returns why a new node ends that has found no member. `tried` lists each address with what happened there. `is_service` is
 // true if the node's flags are lines of a file, so that the advice says what to write there.
 std::string nobody_to_join(const Joiner::Search& search, const std::string& tried, bool is_service);
+
+std::string describe_claim(const Options& options, const Successor& claimant);
+
+// The next three functions return the texts for the advice of start_table.hpp. `founded_in` is empty if the node has no data.
+std::string claimant_is_not_named(const Options& options, const Successor& claimant,
+                                  const std::filesystem::path& founded_in);
+std::string claim_needs_operator(const Options& options, const Successor& claimant,
+                                 const std::string& cluster, const std::filesystem::path& directory);
+std::string two_clusters(const state::Tables& own, const Inquiry::Finding& other,
+                         const std::filesystem::path& directory);
 
 }  // namespace bellwether::node

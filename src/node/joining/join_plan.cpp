@@ -17,11 +17,6 @@ void add_contacts(const storage::Contacts& contacts, const std::string& own_addr
   }
 }
 
-std::string whom_it_waits_for(const storage::Identity& identity) {
-  return "a member of its cluster, which it left as " + name_of(identity.id) +
-         " while these remained: " + names_of(identity.contacts);
-}
-
 }  // namespace
 
 JoinPlan plan_to_join(const Options& options, const std::string& token,
@@ -42,12 +37,13 @@ JoinPlan plan_to_join(const Options& options, const std::string& token,
   } else if (identity) {
     plan.request.cluster = identity->cluster;
     add_contacts(identity->contacts, options.advertise, plan.search.seeds);
-    const bool has_left = identity->membership == storage::Membership::left;
-    if (has_left && !options.join_timeout_is_given) plan.search.waits_for = whom_it_waits_for(*identity);
-  } else {
-    plan.search.starts_cluster_otherwise = options.make_master_on_error;
   }
   return plan;
+}
+
+std::string whom_it_waits_for(const storage::Identity& identity) {
+  return "a member of its cluster, which it left as " + name_of(identity.id) +
+         " while these remained: " + names_of(identity.contacts);
 }
 
 std::string names_of(const storage::Contacts& contacts) {

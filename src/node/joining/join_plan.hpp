@@ -1,4 +1,4 @@
-// node/joining/join_plan.hpp: whom a node that is no member asks to let it in, as what, and what it does if nobody answers.
+// node/joining/join_plan.hpp: whom a node that is no member asks to admit it, and as what.
 // Threads: none, no state.
 #pragma once
 
@@ -24,6 +24,8 @@ JoinPlan plan_to_join(const Options& options, const std::string& token,
                       const std::optional<storage::Identity>& identity,
                       const std::optional<storage::Rejoin>& rejoin);
 
+// Describes the members for which a node waits that has left its cluster.
+std::string whom_it_waits_for(const storage::Identity& identity);
 std::string names_of(const storage::Contacts& contacts);
 
 }  // namespace bellwether::node

@@ -8,6 +8,7 @@
 #include "node/joining/bootstrap.hpp"
 #include "node/joining/rejoining.hpp"
 #include "node/report/log.hpp"
+#include "replication/reset.hpp"
 #include "storage/archive/manifest.hpp"
 #include "storage/files/folder.hpp"
 #include "storage/page_cache.hpp"
@@ -41,10 +42,41 @@ OwnData::OwnData(const Options& options, storage::LogStore::Events events, OnPro
       token_(random_name()) {}
 
 OwnData::Done OwnData::open() {
-  return open_directory()
-      .and_then([this] { return open_log_of_member(); })
-      .and_then([this] { return check_removal(); })
-      .map([this] { note_whether_closed(); });
+  return open_directory().and_then([this] { return open_log_of_member(); });
+}
+
+start_table::Directory OwnData::condition() const {
+  using enum start_table::Directory;
+  if (damage_) return damaged;
+  if (rejoin_) return rejoining;
+  if (!identity_) return empty;
+  if (!is_member()) return identity_->membership == storage::Membership::left ? left : removed;
+  // A change of the members takes effect before it is committed (G1).
+  const state::Tables tail = replication::tail_state_of(log_->state);
+  if (tail.members().all().size() != 1 || !tail.members().has(identity_->id)) return with_fellows;
+  return tail.next_offset() == 0 && !tail.has_store() ? lone_unused : lone_used;
+}
+
+std::optional<std::vector<std::string>> OwnData::other_members() const {
+  if (!is_member()) return std::nullopt;
+  std::vector<std::string> addresses;
+  for (const auto& [id, member] : log_->state.decided_state().members().all()) {
+    if (id != identity_->id) addresses.push_back(member.address);
+  }
+  return addresses;
+}
+
+OwnData::Done OwnData::prepare() {
+  if (damage_) {
+    auto begun = begin_rejoin(*directory_, identity_, token_);
+    if (!begun) return stop(begun.error());
+    log::warn(damage_->what + ". --rejoin: this node joins as a new member in place of " +
+              (begun->old == nobody ? "the one that had its address" : name_of(begun->old)));
+    rejoin_ = *std::move(begun);
+    identity_.reset();
+  }
+  note_whether_closed();
+  return {};
 }
 
 void OwnData::close() {
@@ -65,12 +97,12 @@ OwnData::Done OwnData::open_directory() {
   if (begun && *begun) {
     return resume_rejoin(**begun, std::move(identity).value_or(std::optional<storage::Identity>()));
   }
-  if (!identity) return join_anew_after(identity.error());
+  if (!identity) return note_damage(identity.error());
   identity_ = *std::move(identity);
-  if (!begun) return join_anew_after(begun.error());
+  if (!begun) return note_damage(begun.error());
   if (identity_) return {};
   const auto unused = check_log_of_nobody(*directory_);
-  return unused ? Done() : join_anew_after(unused.error());
+  return unused ? Done() : note_damage(unused.error());
 }
 
 // Without the secret this node would show all messages and keys of a closed cluster to every stranger.
@@ -98,40 +130,21 @@ OwnData::Done OwnData::resume_rejoin(const storage::Rejoin& begun,
 }
 
 OwnData::Done OwnData::open_log_of_member() {
-  if (!is_member()) return {};
+  if (damage_ || !is_member()) return {};
   if (options_.rejoin) {
     const auto whole = check_whole_log(*directory_, on_progress_);
-    if (!whole && is_damage(whole.error())) return join_anew_after(whole.error());
+    if (!whole && is_damage(whole.error())) return note_damage(whole.error());
   }
   const auto opened = open_log();
-  if (!opened) return join_anew_after(opened.error());
+  if (!opened) return note_damage(opened.error());
   if (options_.rejoin) log::info("every record of the log is intact: --rejoin changes nothing");
   return {};
 }
 
-// The node's promises cannot be read, so the node must never vote again under this id (consensus.md S4).
-OwnData::Done OwnData::join_anew_after(const Error& damage) {
-  if (!is_damage(damage)) return stop(damage);
-  if (!options_.rejoin) return stop({damage.code, with_way_out(damage)});
-  auto begun = begin_rejoin(*directory_, identity_, token_);
-  if (!begun) return stop(begun.error());
-  log::warn(damage.what + ". --rejoin: this node joins as a new member in place of " +
-            (begun->old == nobody ? "the one that had its address" : name_of(begun->old)));
-  rejoin_ = *std::move(begun);
-  identity_.reset();
+OwnData::Done OwnData::note_damage(const Error& error) {
+  if (!is_damage(error)) return stop(error);
+  damage_ = error;
   return {};
-}
-
-// A removed node does not come back by itself. A person wanted it gone, and a service manager may start it again and again.
-OwnData::Done OwnData::check_removal() const {
-  const bool was_removed = identity_ && identity_->membership == storage::Membership::removed;
-  if (!was_removed || options_.rejoin) return {};
-  return Stop(
-      Obstacle{name_of(identity_->id) +
-                   " was removed from its cluster and does not come back by itself: with --rejoin it joins "
-                   "again as a new member, and what is in " +
-                   directory_->path().string() + " is kept aside",
-               exit_status::removed});
 }
 
 // A full disk must not keep the node from starting, so an error is only reported.
@@ -273,14 +286,15 @@ OwnData::Done OwnData::found_cluster() {
   return opened ? Done() : stop(opened.error());
 }
 
+// A rejoin needs a new token. With that of a join in this process, the next start would take the rejoin for finished.
 OwnData::Done OwnData::begin_joining_anew() {
-  const auto begun = begin_rejoin(*directory_, identity_, token());
+  const auto begun = begin_rejoin(*directory_, identity_, random_name());
   return begun ? Done() : stop(begun.error());
 }
 
 // The old contents stay in their place until the successor has taken this node as a new member.
 OwnData::Done OwnData::begin_joining(const Successor& successor) {
-  const auto begun = begin_rejoin_into(*directory_, *identity_, successor, token());
+  const auto begun = begin_rejoin_into(*directory_, *identity_, successor, random_name());
   return begun ? Done() : stop(begun.error());
 }
 

@@ -7,8 +7,10 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "node/joining/recovered_elsewhere.hpp"
+#include "node/joining/start_table.hpp"
 #include "node/options/options.hpp"
 #include "node/report/exit_status.hpp"
 #include "protocol/packets.hpp"
@@ -33,6 +35,13 @@ class OwnData {
 
   // Opens what the directory has at a start: nothing yet, a member's log, or a rejoin that has begun.
   Done open();
+  // Returns what open() has found.
+  start_table::Directory condition() const;
+  const std::optional<Error>& damage() const { return damage_; }
+  // Returns the addresses that the log has, or nullopt if this node is no member.
+  std::optional<std::vector<std::string>> other_members() const;
+  // Makes the first changes of a start that was not refused. After damage, it begins the rejoin.
+  Done prepare();
   // Closes the files of the log.
   void close();
 
@@ -42,7 +51,7 @@ class OwnData {
   Done become(const Joined& joined);
   // Writes that this node is the only member of a new cluster.
   Done found_cluster();
-  // Has the next start join the successor, which goes on in the place of this node's cluster.
+  // Has the next start join that other cluster as a new member.
   Done begin_joining(const Successor& successor);
   // The same into this node's own cluster, whose majority goes on without what this node has.
   Done begin_joining_anew();
@@ -64,8 +73,7 @@ class OwnData {
   Done open_directory();
   Done resume_rejoin(const storage::Rejoin& begun, std::optional<storage::Identity> identity);
   Done open_log_of_member();
-  Done join_anew_after(const Error& damage);
-  Done check_removal() const;
+  Done note_damage(const Error& error);
   Done check_secret(const storage::Identity& identity) const;
   void note_whether_closed();
   Result<void> open_log();
@@ -79,6 +87,7 @@ class OwnData {
   std::optional<storage::DataDirectory> directory_;
   std::optional<storage::Identity> identity_;
   std::optional<storage::Rejoin> rejoin_;
+  std::optional<Error> damage_;
   std::optional<storage::LogStore::Opened> log_;
 };
 

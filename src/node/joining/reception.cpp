@@ -80,8 +80,11 @@ void Reception::on_closed(const ConnectionPtr& connection) {
 
 ErrorAnswer Reception::refusal_of(const Packet& packet) const {
   const auto* join = std::get_if<Join>(&packet);
-  if (join == nullptr)
-    return refusal(ErrorCode::no_leader, "this node has not joined a cluster yet", "try again soon");
+  if (join == nullptr) {
+    auto why = refusal(ErrorCode::no_leader, "this node has not joined a cluster yet", "try again soon");
+    if (is_deciding_ && std::holds_alternative<StatusRequest>(packet)) why.leader = {nobody, own_address_};
+    return why;
+  }
   if (join->token == own_token_) return refusal(ErrorCode::wrong_node, "that is the joining node itself");
   if (may_start_cluster_) {
     auto why =

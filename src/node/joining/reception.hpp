@@ -30,6 +30,8 @@ class Reception : public transport::PacketHandler {
   }
   // From now on a node that asks to join through this one is told to wait, since this node may soon start a cluster.
   void may_start_cluster(bool may = true) { may_start_cluster_ = may; }
+  // While this is on, the refusal of a status request names this node, which may soon resume as a cluster of its own.
+  void announce_deciding(bool is_deciding) { is_deciding_ = is_deciding; }
   // Returns the last hello of a cluster that takes this node for one of its members.
   const std::optional<Hello>& last_hello() const { return last_hello_; }
   // Gives the member everything from now on, beginning with the hellos that wait.
@@ -59,6 +61,7 @@ class Reception : public transport::PacketHandler {
   std::string own_address_;
   bool admits_nodes_ = true;
   bool may_start_cluster_ = false;
+  bool is_deciding_ = false;
   transport::PacketHandler* member_ = nullptr;
   std::vector<Waiting> waiting_;
   std::optional<Hello> last_hello_;

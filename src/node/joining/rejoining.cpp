@@ -4,6 +4,7 @@
 #include <filesystem>
 #include <utility>
 
+#include "settings/shell_word.hpp"
 #include "storage/files/posix_folder.hpp"
 #include "storage/recovery/inspection.hpp"
 
@@ -21,13 +22,18 @@ bool is_damage(const Error& error) {
          error.code == std::errc::io_error;
 }
 
-std::string with_way_out(const Error& damage) {
+std::string recover_command(const std::filesystem::path& directory) {
+  return "bellwetherctl recover --data-dir " + settings::shell_word(directory.string()) +
+         " shows what can be kept";
+}
+
+std::string with_way_out(const Error& damage, const std::filesystem::path& directory) {
   return damage.what +
          ". This node must not vote under its old identity, and does not start. If a majority of its cluster "
          "runs without it, start it with --rejoin: it keeps what is in its directory in a folder there and "
          "joins as a new member in place of the old one, which gets everything from the others. If it was "
-         "the only member, its directory is the only copy: bellwetherctl recover --data-dir DIR shows what "
-         "can be kept";
+         "the only member, its directory is the only copy: " +
+         recover_command(directory);
 }
 
 Result<void> check_log_of_nobody(const storage::DataDirectory& directory) {

@@ -19,7 +19,8 @@ namespace bellwether::node {
 bool is_damage(const Error& error);
 
 // Returns what was found, and what the user can do about it.
-std::string with_way_out(const Error& damage);
+std::string with_way_out(const Error& damage, const std::filesystem::path& directory);
+std::string recover_command(const std::filesystem::path& directory);
 
 // Checks a log without an identity. Returns an error if a node has used the log, and none if a start was cut short before its
 // node could do anything.

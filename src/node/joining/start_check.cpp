@@ -26,13 +26,17 @@ bool is_loopback_address(const std::string& address) {
 
 }  // namespace
 
+std::vector<std::string> given_clusterip(const Options& options) {
+  std::vector<std::string> addresses;
+  if (!options.seeds_are_given) return addresses;
+  for (const auto& seed : options.seeds) addresses.push_back(transport::to_string(seed));
+  return addresses;
+}
+
 std::vector<std::string> addresses_to_ask(const Options& options,
                                           const std::optional<std::vector<std::string>>& members) {
-  std::vector<std::string> addresses;
+  std::vector<std::string> addresses = members ? given_clusterip(options) : std::vector<std::string>();
   if (!is_bound_address(options)) addresses.push_back(options.advertise);
-  if (members && options.seeds_are_given) {
-    for (const auto& seed : options.seeds) addresses.push_back(transport::to_string(seed));
-  }
   // Any of the members may be the survivor of a recovery.
   if (members && options.rejoin) addresses.insert(addresses.end(), members->begin(), members->end());
   return addresses;
@@ -78,9 +82,7 @@ std::string listening_warning(const Options& options, const std::string& listens
 // The others may have moved to this machine, which --clusterip then tells. That flag never keeps a local cluster from starting.
 std::vector<std::string> likely_addresses(const Options& options, std::vector<std::string> members) {
   if (!options.seeds_are_given || std::ranges::all_of(members, is_loopback_address)) return members;
-  members.clear();
-  for (const auto& seed : options.seeds) members.push_back(transport::to_string(seed));
-  return members;
+  return given_clusterip(options);
 }
 
 std::vector<std::string> addresses_of_members(std::vector<std::string> known,

@@ -14,13 +14,16 @@
 
 namespace bellwether::node {
 
+// Returns the addresses of --clusterip, but not its default.
+std::vector<std::string> given_clusterip(const Options& options);
+
 // Returns the addresses to ask before the node starts; most starts have none. `members` has the addresses of the other members,
 // and is nullopt if the node is no member yet.
 std::vector<std::string> addresses_to_ask(const Options& options,
                                           const std::optional<std::vector<std::string>>& members);
 
 // Returns why the node must not start, or nullopt. Has to be asked before this node answers anybody, so that none of the
-// findings is this node itself. Another cluster at --clusterip is no reason, since stored membership outweighs that flag.
+// findings is this node itself.
 std::optional<std::string> why_not_to_start(const Options& options,
                                             const std::vector<Inquiry::Finding>& findings);
 

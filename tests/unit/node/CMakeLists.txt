@@ -16,6 +16,6 @@ bellwether_test(node_test
     store/revocations_test.cpp store/watches_test.cpp
     joining/founding_note_test.cpp
     joining/join_messages_test.cpp joining/join_plan_test.cpp joining/member_search_test.cpp joining/other_clusters_test.cpp
-    joining/places_test.cpp joining/recovered_elsewhere_test.cpp joining/start_check_test.cpp
+    joining/places_test.cpp joining/recovered_elsewhere_test.cpp joining/start_check_test.cpp joining/start_table_test.cpp
     ../replication/table.cpp
   DEPENDS node)

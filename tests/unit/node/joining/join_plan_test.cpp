@@ -31,47 +31,27 @@ JoinPlan plan_of(const Options& options, const std::optional<storage::Identity>&
   return plan_to_join(options, "token", identity, rejoin);
 }
 
-TEST(JoinPlan, ANewNodeAsksOnlyWhomItWasToldAndGivesUp) {
+TEST(JoinPlan, ANewNodeAsksOnlyWhomItWasTold) {
   const JoinPlan plan = plan_of(second_node(), std::nullopt);
   EXPECT_EQ(plan.search.seeds, Addresses{"127.0.0.1:8001"});
-  EXPECT_EQ(plan.search.waits_for, "");
-  EXPECT_FALSE(plan.search.starts_cluster_otherwise);
   EXPECT_EQ(plan.request.cluster, "");
 }
 
-TEST(JoinPlan, OnlyANewNodeMayStartACluster) {
-  Options options = second_node();
-  options.make_master_on_error = true;
-  EXPECT_TRUE(plan_of(options, std::nullopt).search.starts_cluster_otherwise);
-  EXPECT_FALSE(plan_of(options, member_two(storage::Membership::left)).search.starts_cluster_otherwise);
-  EXPECT_FALSE(plan_of(options, member_two(storage::Membership::removed)).search.starts_cluster_otherwise);
-  EXPECT_FALSE(plan_of(options, std::nullopt, storage::Rejoin{}).search.starts_cluster_otherwise);
-}
-
 // Of four nodes that had all left, three ended at once the next morning: each knew only its --clusterip.
-TEST(JoinPlan, ANodeThatLeftAsksTheMembersThatItRemembersAndWaits) {
+TEST(JoinPlan, ANodeThatLeftAsksTheMembersThatItRemembers) {
   const JoinPlan plan = plan_of(second_node(), member_two(storage::Membership::left));
   EXPECT_EQ(plan.search.seeds, (Addresses{"127.0.0.1:8001", "127.0.0.1:8004"}));
-  EXPECT_NE(plan.search.waits_for.find("node 1 (127.0.0.1:8001) and node 4 (127.0.0.1:8004)"),
-            std::string::npos)
-      << plan.search.waits_for;
+  EXPECT_TRUE(whom_it_waits_for(member_two(storage::Membership::left))
+                  .ends_with("node 1 (127.0.0.1:8001) and node 4 (127.0.0.1:8004)"));
   EXPECT_EQ(plan.request.cluster, "owls");
 }
 
-TEST(JoinPlan, ANodeThatLeftAndWasGivenATimeGivesUp) {
-  Options options = second_node();
-  options.join_timeout_is_given = true;
-  EXPECT_EQ(plan_of(options, member_two(storage::Membership::left)).search.waits_for, "");
-}
-
-TEST(JoinPlan, ANodeThatWasRemovedOrIsDamagedGivesUp) {
-  EXPECT_EQ(plan_of(second_node(), member_two(storage::Membership::removed)).search.waits_for, "");
+TEST(JoinPlan, ADamagedNodeAsksItsContactsAndNamesItsFormerId) {
   storage::Rejoin rejoin;
   rejoin.old = NodeId{2};
   rejoin.cluster = "owls";
   rejoin.contacts = {{NodeId{4}, "127.0.0.1:8004"}, {NodeId{2}, "127.0.0.1:8002"}};
   const JoinPlan plan = plan_of(second_node(), std::nullopt, rejoin);
-  EXPECT_EQ(plan.search.waits_for, "");
   EXPECT_EQ(plan.search.seeds, (Addresses{"127.0.0.1:8001", "127.0.0.1:8004"}));
   EXPECT_EQ(plan.request.replaces, NodeId{2});
 }

@@ -53,8 +53,7 @@ TEST(StartCheck, AMemberWithRejoinAlsoAsksTheOtherMembers) {
   EXPECT_EQ(addresses_to_ask(options, owls), owls);
 }
 
-// A first node that had lost its disk created a cluster, and both intact members exited.
-TEST(StartCheck, AnotherClusterAtClusteripIsNoReason) {
+TEST(StartCheck, AMemberAtAnotherAddressIsNoReason) {
   EXPECT_FALSE(why_not_to_start(options_with(bound), {finding("127.0.0.1:8002", "crows", NodeId{1})}));
 }
 
