@@ -394,7 +394,7 @@ TEST_F(Rules, ASilenceHoldsForOneSubjectUntilItEnds) {
   EXPECT_THAT(report().json(now_ms()), HasSubstr("the group nightly has stayed"));
   EXPECT_THAT(report().metrics_text({}),
               HasSubstr(R"(bellwether_silence{kind="stalled-group",subject="nightly"} 1)"));
-  EXPECT_EQ(found(1min), "stalled-group billing, stalled-group nightly");
+  EXPECT_EQ(found(1min), "stalled-group nightly, stalled-group billing");
   ASSERT_TRUE(silence({"no-backup"}));
   ASSERT_TRUE(silence({.kind = "no-backup", .removes = true}));
   EXPECT_EQ(node.keys.store.bytes(), 0U) << "the silence that has ended is deleted, too";
