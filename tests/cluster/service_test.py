@@ -44,6 +44,7 @@ class ServiceManager(ClusterTest):
 
     def test_hears_ready_without_a_majority_and_why_nobody_leads(self):
         first, second = self.cluster.start(2)
+        self.append(self.cluster.wait_until_whole(2), "commits the promotion")
         for node in (first, second):
             node.kill()
         first.environment["NOTIFY_SOCKET"] = self.listen(f"\0bellwether-{first.port}")  # an abstract name
