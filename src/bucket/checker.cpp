@@ -35,6 +35,7 @@ bool Checker::step_auditor(const LogState& state) {
 Result<std::uint64_t> Checker::check() {
   const auto ends = find_series_ends(around_, around_.member.state());
   if (!ends) return tl::unexpected(ends.error());
+  if (auto renewed = around_.store.check_renewal(); !renewed) return tl::unexpected(renewed.error());
   std::vector<std::string> problems;
   RestorePoint latest;
   for (const SeriesEnd& end : *ends) {

@@ -74,6 +74,9 @@ void collect_json_keys(const nlohmann::json& json, int depth, std::vector<Access
     if (field != nullptr && item.value().is_string())
       key.*field = settings::trimmed(item.value().get_ref<const std::string&>());
   }
+  // Containers and instances use this name. In any other spelling or format it may be an unrelated token.
+  if (key.session_token.empty() && json.contains("Token") && json.at("Token").is_string())
+    key.session_token = settings::trimmed(json.at("Token").get_ref<const std::string&>());
   if (!key.id.empty() || !key.secret.empty()) return keys.push_back(std::move(key));
   for (const nlohmann::json& child : json) collect_json_keys(child, depth + 1, keys);
 }

@@ -61,6 +61,8 @@ class ObjectStore {
   // The visited keys count only if the call succeeds (OS2).
   virtual Result<void> list(const std::string& prefix, const Visit& visit) = 0;
   virtual Result<ListingPage> list_page(const PageRequest& request) = 0;
+  // Fails if the credentials could not be renewed at the last attempt, although the former ones may still work.
+  virtual Result<void> check_renewal() { return {}; }
   // Fails the call in flight and all later ones. Any thread may call this function.
   virtual void cancel() {}
 };

@@ -57,28 +57,6 @@ std::string with_replaced(std::string_view text, std::string_view part, std::str
   return result.append(text);
 }
 
-// A server may repeat the request's credentials in its message, also in part or percent-encoded.
-std::string shown_message(std::string message, const AccessKey& key) {
-  for (const std::string& secret : {key.session_token, key.secret})
-    message = with_replaced(message, secret, "[hidden]");
-  const auto is_in_word = [](char letter) {
-    return ascii::is_alphanumeric(letter) || std::string_view("+/=%").find(letter) != std::string_view::npos;
-  };
-  std::string shown;
-  for (auto at = message.begin(); at != message.end();) {
-    const auto end = std::max(at + 1, std::find_if_not(at, message.end(), is_in_word));
-    shown += end - at < secret_word_bytes_min ? std::string(at, end) : "[hidden]";
-    at = end;
-    if (shown.size() > shown_message_bytes_max && at != message.end()) {
-      shown += "...";
-      break;
-    }
-  }
-  // A semicolon separates the remedy from the rest of an error.
-  std::ranges::replace(shown, ';', ',');
-  return printable(ascii::trim(shown, " \t\r\n"));
-}
-
 std::errc kind_of_refusal(const std::string& code) {
   if (code == "NoSuchKey") return missing;
   if (code == "InvalidObjectState") return in_archive;
@@ -104,6 +82,54 @@ std::string remedy_for(int status, const std::string& code, const std::string& m
 }
 
 }  // namespace
+
+// A server may repeat the request's credentials in its message, also in part or percent-encoded.
+std::string shown_message(std::string message, const AccessKey& key) {
+  for (const std::string& secret : {key.session_token, key.secret})
+    message = with_replaced(message, secret, "[hidden]");
+  const auto is_in_word = [](char letter) {
+    return ascii::is_alphanumeric(letter) || std::string_view("+/=%").find(letter) != std::string_view::npos;
+  };
+  std::string shown;
+  for (auto at = message.begin(); at != message.end();) {
+    const auto end = std::max(at + 1, std::find_if_not(at, message.end(), is_in_word));
+    shown += end - at < secret_word_bytes_min ? std::string(at, end) : "[hidden]";
+    at = end;
+    if (shown.size() > shown_message_bytes_max && at != message.end()) {
+      shown += "...";
+      break;
+    }
+  }
+  // A semicolon separates the remedy from the rest of an error.
+  std::ranges::replace(shown, ';', ',');
+  return printable(ascii::trim(shown, " \t\r\n"));
+}
+
+AccessKey sts_key_in(std::string_view xml) {
+  const std::string parent =
+      "/AssumeRoleWithWebIdentityResponse/AssumeRoleWithWebIdentityResult/Credentials/";
+  AccessKey key;
+  const auto visit = [&](const std::string& path, const std::string& text) {
+    const std::string_view value = ascii::trim(text, " \t\r\n");
+    if (path == parent + "AccessKeyId") key.id = value;
+    if (path == parent + "SecretAccessKey") key.secret = value;
+    if (path == parent + "SessionToken") key.session_token = value;
+  };
+  return walk_xml(ascii::trim(xml, " \t\r\n"), {visit}) ? key : AccessKey();
+}
+
+ServerWords sts_error_in(std::string_view xml) {
+  ServerWords words;
+  walk_xml(ascii::trim(xml, " \t\r\n"), {[&words](const std::string& path, const std::string& text) {
+             if (path.ends_with("/Error/Code")) words.code = text;
+             if (path.ends_with("/Error/Message")) words.message = text;
+           }});
+  return words;
+}
+
+bool says_key_expired(const transport::HttpResponse& response) {
+  return is_error(response) && response.body.find("<Code>ExpiredToken<") != std::string::npos;
+}
 
 std::optional<ListingPage> parse_listing(std::string_view xml) {
   ListingPage page;
@@ -165,8 +191,10 @@ Error error_in(const transport::HttpResponse& response, const std::string& regio
   const int status = response.status;
   const std::string what = "it answers " + std::to_string(status) + (code.empty() ? "" : " ") + code +
                            (message.empty() ? "" : " (" + message + ")") + "; ";
+  // The four codes have the status 400, but come from a connection that has broken or stalled.
   if (status < 300 || (status >= 500 && status != 501) || status == 408 || status == 429 ||
-      code == "RequestTimeout" || code == "BadDigest")
+      code == "RequestTimeout" || code == "BadDigest" || code == "IncompleteBody" ||
+      code == "ClientDisconnect")
     return {std::make_error_code(unavailable), what + "if that lasts, check the bucket's server"};
   const std::error_code kind = std::make_error_code(kind_of_refusal(code));
   if (status <= 400 && !its_region.empty() && its_region != region)

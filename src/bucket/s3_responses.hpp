@@ -1,4 +1,4 @@
-// bucket/s3_responses.hpp: reads the XML in which S3 sends listings and errors.
+// bucket/s3_responses.hpp: reads the XML in which S3 sends listings and errors, and STS its keys.
 // Source:  Amazon S3 API Reference, "ListObjectsV2" and "Error Responses".
 // Threads: any.
 #pragma once
@@ -19,6 +19,17 @@ bool is_error(const transport::HttpResponse& response);
 Error error_in(const transport::HttpResponse& response, const std::string& region, const AccessKey& key = {});
 // Returns true if the error blames the bucket's name, the region, the credentials or the clock, and so not the route.
 bool blames_settings(const transport::HttpResponse& response);
+bool says_key_expired(const transport::HttpResponse& response);
+// Returns a server's message shortened, and without any part of `key`.
+std::string shown_message(std::string message, const AccessKey& key);
+
+struct ServerWords {
+  std::string code;
+  std::string message;
+};
+// These two functions return empty fields for a text of another form.
+AccessKey sts_key_in(std::string_view xml);
+ServerWords sts_error_in(std::string_view xml);
 
 enum class Expected { nothing, listing, object };
 // Returns false if a successful response has a body that no bucket would send.

@@ -3,6 +3,8 @@
 #include <asio/io_context.hpp>
 #include <atomic>
 
+#include "bucket/role_fetch.hpp"
+#include "bucket/role_key.hpp"
 #include "bucket/s3_responses.hpp"
 #include "transport/http_caller.hpp"
 
@@ -69,6 +71,10 @@ class S3Store final : public ObjectStore {
     return fetch_page(request);
   }
 
+  Result<void> check_renewal() override {
+    return settings_.role ? settings_.role->last_fetch() : Result<void>();
+  }
+
   void cancel() override {
     is_cancelled_ = true;
     io_.stop();
@@ -97,6 +103,7 @@ class S3Store final : public ObjectStore {
     std::chrono::seconds pause{1};
     for (int attempt = 1;; ++attempt, pause *= 2) {
       auto response = perform_once(request, bytes_max, body);
+      if (has_role_key_expired_) response = perform_once(request, bytes_max, body);
       if (response) return response;
       if (response.error().code != unavailable || attempt >= attempts_)
         return failure(response.error().code, cannot(verb) + response.error().what);
@@ -107,7 +114,8 @@ class S3Store final : public ObjectStore {
   }
 
   Result<std::string> perform_once(const S3Request& request, std::size_t bytes_max, const Bytes& body) {
-    const auto key = settings_.access_key();
+    has_role_key_expired_ = false;
+    const auto key = settings_.role ? role_key() : settings_.access_key();
     if (!key) return tl::unexpected(key.error());
     const std::string headers = signed_headers(request, *key, settings_.region, now_ms_());
     outcome_ = failure(unavailable, "the request was cancelled");
@@ -127,6 +135,8 @@ class S3Store final : public ObjectStore {
                      outcome_.error().what + "; check the URL, the network and the bucket's server");
     transport::HttpResponse& response = outcome_->response();
     if (is_error(response)) {
+      has_role_key_expired_ = settings_.role && says_key_expired(response);
+      if (has_role_key_expired_) settings_.role->on_expired(*key);
       const Error error = error_in(response, settings_.region, *key);
       return failure(error.code, caller_.with_routes(error.what));
     }
@@ -154,6 +164,23 @@ class S3Store final : public ObjectStore {
     outcome_ = co_await caller_.call(std::move(request));
   }
 
+  // The fetch runs on this store's own io_context, so that cancel() ends it.
+  Result<AccessKey> role_key() {
+    const auto fetch = [this] {
+      fetched_key_ = failure(unavailable, "the request was cancelled");
+      transport::start_coroutine(io_.get_executor(), fetch_key(),
+                                 [this](const std::exception_ptr&) { is_done_ = true; });
+      run_until_done();
+      return fetched_key_;
+    };
+    return settings_.role->get(fetch, [this] { return is_cancelled_.load(); });
+  }
+
+  asio::awaitable<void> fetch_key() {
+    RoleSource source = settings_.role->source();
+    fetched_key_ = co_await fetch_role_key(std::move(source));
+  }
+
   // io_context::run() would also wait for a name lookup that has timed out.
   void run_until_done() {
     io_.restart();
@@ -165,6 +192,8 @@ class S3Store final : public ObjectStore {
   const std::function<std::uint64_t()> now_ms_;
   std::atomic<bool> is_cancelled_ = false;
   bool is_done_ = false;
+  bool has_role_key_expired_ = false;
+  Result<AccessKey> fetched_key_;
   Result<transport::HttpResponseParser> outcome_;
   asio::io_context io_{1};
   transport::HttpCaller caller_{io_.get_executor(), settings_.server, request_silence_max};

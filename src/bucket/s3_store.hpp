@@ -1,4 +1,4 @@
-// bucket/s3_store.hpp: the client of an S3 server. It contacts only the host of its settings (OS2).
+// bucket/s3_store.hpp: the client of an S3 server. It contacts only the host of its settings, and the source of a role (OS2).
 #pragma once
 
 #include <functional>

@@ -42,7 +42,7 @@ Result<void> SeriesWriter::upload(const LogState& state) {
   }
   const Tip next = upload_->tip;
   around_.findings.with([&](Findings& findings) { findings.own_objects.insert(next.name.id); });
-  if (auto put = around_.store.put(around_.folder.key_of(next.name), upload_->body); !put) return put;
+  if (auto stored = put(*upload_); !stored) return stored;
   upload_.reset();
   push(next);
   if (next.name.is_restore_point()) {
@@ -50,6 +50,17 @@ Result<void> SeriesWriter::upload(const LogState& state) {
     has_caught_up_ = around_.member.state().steady_ms - run_began_ms_.value_or(0) < around_.periods.minute;
   }
   return {};
+}
+
+// An attempt whose response was lost may have stored the object, and a locked bucket then refuses to overwrite it (OS1).
+// Providers refuse in different ways, some by closing the connection. So only the object itself tells.
+Result<void> SeriesWriter::put(Upload& upload) {
+  const std::string key = around_.folder.key_of(upload.tip.name);
+  Result<void> outcome = around_.store.put(key, upload.body);
+  if (outcome) return outcome;
+  if (!std::exchange(upload.has_failed, true) && outcome.error().code == unavailable) return outcome;
+  const auto stored = around_.store.get(key);
+  return stored && *stored == upload.body.text() ? Result<void>() : outcome;
 }
 
 Result<void> SeriesWriter::probe() {

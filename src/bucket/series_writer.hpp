@@ -50,12 +50,14 @@ class SeriesWriter {
   struct Upload {
     Tip tip;
     Bytes body;
+    bool has_failed = false;
   };
 
   Run begin_run(const LogState& state);
   Result<Upload> next_object(Run& run) const;
   // Returns true if the run has ended.
   Result<bool> fill(Run& run, BodyWriter& body) const;
+  Result<void> put(Upload& upload);
   void push(const Tip& tip);
 
   const Surroundings& around_;

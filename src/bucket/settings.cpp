@@ -5,6 +5,7 @@
 #include <mutex>
 
 #include "bucket/credentials_text.hpp"
+#include "bucket/role_key.hpp"
 #include "settings/credentials.hpp"
 #include "settings/plain_text.hpp"
 #include "settings/readers.hpp"
@@ -24,17 +25,6 @@ tl::unexpected<Error> bad_url(const std::string& why) {
 
 bool is_plain_name(const std::string& name) {
   return !name.empty() && transport::percent_encoded(name, "-_.") == name;
-}
-
-// Returns the first of the variables that has a value.
-std::string variable_among(const settings::Environment& environment,
-                           std::initializer_list<const char*> names) {
-  for (const char* name : names) {
-    const auto found = environment.find(name);
-    if (found != environment.end() && !found->second.empty())
-      return std::string(settings::trimmed(found->second));
-  }
-  return {};
 }
 
 class CredentialsFile {
@@ -64,6 +54,11 @@ class CredentialsFile {
 };
 
 Result<void> read_access_key(const Files& files, const settings::Environment& environment, Settings& to) {
+  if (files.uses_role) {
+    return read_role_source(environment, to.region).map([&to](RoleSource source) {
+      to.role = std::make_shared<RoleKey>(std::move(source));
+    });
+  }
   if (!files.credentials.empty()) {
     if (files.profile.empty()) to.files.profile = variable_among(environment, {"AWS_PROFILE"});
     to.access_key = [file = std::make_shared<CredentialsFile>(files.credentials, to.files.profile)] {
@@ -77,7 +72,7 @@ Result<void> read_access_key(const Files& files, const settings::Environment& en
   if (!checked_key(key))
     return bad_setting(
         "the bucket needs credentials: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or give "
-        "--bucket-credentials FILE");
+        "--bucket-credentials FILE, or --bucket-role for the IAM role of this machine or pod");
   to.access_key = [key] { return key; };
   return {};
 }
@@ -125,9 +120,7 @@ Result<void> read_location(std::string_view url, const settings::Environment& en
   if (is_s3) origin = variable_among(environment, {"AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"});
   // AWS's certificate does not match a bucket's name that has a dot.
   const bool is_in_host = origin.empty() && name->find('.') == std::string::npos;
-  if (origin.empty())
-    origin = "https://" + (is_in_host ? *name + "." : "") + "s3." + to.region +
-             (to.region.starts_with("cn-") ? ".amazonaws.com.cn" : ".amazonaws.com");
+  if (origin.empty()) origin = "https://" + (is_in_host ? *name + "." : "") + aws_host("s3", to.region);
   auto server = transport::parse_url(origin);
   if (!server) return is_s3 ? bad_setting("AWS_ENDPOINT_URL " + server.error()) : bad_url(server.error());
   to.server = *std::move(server);
@@ -155,6 +148,10 @@ std::vector<settings::Flag> file_flags(Files& files) {
        .help = "AWS's credentials as INI, CSV or JSON (default: AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY)",
        .reader = settings::into_path(files.credentials),
        .has_variable = true},
+      {.names = "--bucket-role",
+       .help = "use the IAM role of this EC2 instance, ECS task or EKS pod instead of a permanent key",
+       .reader = settings::into_switch(files.uses_role),
+       .has_variable = true},
       {.names = "--bucket-profile",
        .value = "NAME",
        .help = "the profile in that file (default: AWS_PROFILE, or `default`, or the only one)",
@@ -174,6 +171,8 @@ bool is_url(std::string_view text) {
 
 Result<Settings> read_settings(std::string_view url, const Files& files,
                                const settings::Environment& environment) {
+  if (files.uses_role && !files.credentials.empty())
+    return bad_setting("--bucket-role and --bucket-credentials exclude each other: remove one of them");
   Settings read;
   read.files = files;
   read.region = settings::unquoted(files.region);

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <functional>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -15,6 +16,8 @@
 
 namespace bellwether::bucket {
 
+class RoleKey;
+
 struct Files {
   // Without a key file, or with "none", the objects are not encrypted.
   std::string key;
@@ -22,6 +25,7 @@ struct Files {
   // These two take precedence over AWS_PROFILE and AWS_REGION.
   std::string profile = {};
   std::string region = {};
+  bool uses_role = false;
 };
 
 struct Settings {
@@ -32,14 +36,15 @@ struct Settings {
   // The prefix is empty, or ends with a slash.
   std::string prefix;
   std::string region;
-  // Returns the current credentials, which may be replaced while the program runs.
+  // Returns the current credentials, which may be replaced while the program runs. With a role the function is null.
   std::function<Result<AccessKey>()> access_key;
   Cipher cipher;
   // The key and the credentials come from these files. The profile may be that of AWS_PROFILE.
   Files files = {};
+  std::shared_ptr<RoleKey> role = {};
 };
 
-// Returns --bucket-key, --bucket-credentials, --bucket-profile and --bucket-region.
+// Returns --bucket-key, --bucket-credentials, --bucket-role, --bucket-profile and --bucket-region.
 std::vector<settings::Flag> file_flags(Files& files);
 bool is_url(std::string_view text);
 Result<Settings> read_settings(std::string_view url, const Files& files,

@@ -224,7 +224,9 @@ asio::awaitable<void> HttpCaller::send(const Request* request) {
                      " HTTP/1.1\r\nHost: " + server_.authority +
                      "\r\nUser-Agent: bellwether-node/" BELLWETHER_VERSION "\r\n" + request->headers;
   if (is_forwarded) head += route_->authorization;
-  if (!request->body.empty()) head += "Content-Length: " + std::to_string(request->body.size()) + "\r\n";
+  // Google's storage requires the header for a DELETE, too.
+  if (!request->body.empty() || request->method != "GET")
+    head += "Content-Length: " + std::to_string(request->body.size()) + "\r\n";
   head += "\r\n";
   expect_progress(silence_);
   co_await stream_.write_all(std::move(head));

@@ -66,6 +66,7 @@ std::string how_to_start(const Options& options, const backup::Contents& content
             (files.key.empty() ? "none" : settings::shell_word(files.key));
     if (!files.credentials.empty())
       text += " --bucket-credentials " + settings::shell_word(files.credentials);
+    if (files.uses_role) text += " --bucket-role";
     if (!files.profile.empty()) text += " --bucket-profile " + settings::shell_word(files.profile);
     if (!files.region.empty()) text += " --bucket-region " + settings::shell_word(files.region);
   }
