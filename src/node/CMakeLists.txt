@@ -10,7 +10,7 @@ bellwether_layer(node
   SOURCES
     access_files.cpp departure.cpp dev_mode.cpp descriptors.cpp dispatcher.cpp member_topics.cpp member_service.cpp node.cpp program.cpp relay.cpp
     append_check.cpp bucket_backup.cpp bucket_member.cpp compaction_runner.cpp member_states.cpp service_manager.cpp
-    file_watch.cpp setup_watch.cpp start_files.cpp stop_deadline.cpp
+    file_watch.cpp job_relay.cpp setup_watch.cpp start_files.cpp stop_deadline.cpp
     options/host_names.cpp
     report/catch_up.cpp report/clock_watch.cpp report/security_watch.cpp report/election_history.cpp report/log.cpp
     report/topic_metrics.cpp report/member_metrics.cpp report/retention_watch.cpp report/disk_watch.cpp report/limit_watch.cpp
@@ -24,7 +24,7 @@ bellwether_layer(node
     reading/backup_session.cpp reading/read_index.cpp reading/printer.cpp reading/reading.cpp
     reading/abort_search.cpp reading/empty_ranges.cpp reading/misdated_batches.cpp reading/tail_adapter.cpp reading/tails.cpp
     reading/retention_runner.cpp reading/partition_reads.cpp reading/partition_search.cpp reading/partition_waiters.cpp
-    reading/message_forms.cpp reading/batch_queue.cpp reading/read_budget.cpp reading/read_session.cpp
+    reading/batch_queue.cpp reading/read_budget.cpp reading/read_session.cpp
     reading/read_session_memory.cpp reading/read_checks.cpp
     joining/bootstrap.cpp joining/data_places.cpp joining/inquiry.cpp joining/join_messages.cpp joining/join_plan.cpp
     joining/joiner.cpp joining/kept_copies.cpp joining/member_search.cpp joining/other_clusters.cpp

@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "transport/limits.hpp"
+
 namespace bellwether::node {
 namespace {
 
@@ -28,6 +30,14 @@ std::size_t connections_within_limit(std::size_t wanted) {
   rlimit limit{};
   if (::getrlimit(RLIMIT_NOFILE, &limit) != 0 || limit.rlim_cur == RLIM_INFINITY) return wanted;
   return connections_within(static_cast<std::size_t>(limit.rlim_cur), wanted);
+}
+
+// These connections take the descriptors that the clients leave, and a few of the kept ones otherwise.
+std::size_t relayed_calls_max() {
+  constexpr std::size_t least = 64;
+  constexpr std::size_t most = 4'096;
+  const std::size_t clients = transport::ConnectionLimits().connections_max;
+  return std::max(connections_within_limit(clients + most), clients + least) - clients;
 }
 
 }  // namespace bellwether::node

@@ -15,4 +15,7 @@ void raise_descriptor_limit();
 std::size_t connections_within_limit(std::size_t wanted);
 std::size_t connections_within(std::size_t descriptors, std::size_t wanted);  // the same of this limit
 
+// Returns how many connections to the leader the calls of HTTP workers may have (node/job_relay.hpp).
+std::size_t relayed_calls_max();
+
 }  // namespace bellwether::node

@@ -11,6 +11,7 @@
 #include "node/report/log.hpp"
 #include "node/report/refusals.hpp"
 #include "service/audit.hpp"
+#include "service/job_queues.hpp"
 #include "transport/address.hpp"
 
 namespace bellwether::node {
@@ -53,6 +54,7 @@ auto steps_of_packets() {
   name(SnapshotRequest{}, "snapshot");
   name(PurgeRequest{}, "purge");
   name(VerifyBucketRequest{}, "verify-bucket");
+  name(JobsRequest{}, "call-jobs");
   name(BackupRequest{}, "backup");
   name(StatusRequest{}, "status");
   name(MembersRequest{}, "members");
@@ -298,6 +300,15 @@ void Dispatcher::take(const Asker& asker, const PurgeRequest& request) {
 
 void Dispatcher::take(const Asker& asker, const VerifyBucketRequest& request) {
   answer(asker, service_.verify_bucket(request));
+}
+
+// A member that has lost its worker closes the connection, and only its input shows that.
+void Dispatcher::take(const Asker& asker, JobsRequest request) {
+  const auto queues = service_.job_queues();
+  if (!queues) return answer(asker, Packet(service::not_joined_yet()));
+  queues->serve(
+      std::move(request), [connection = asker.connection] { return !connection->takes_input(); },
+      service::to_packet([asker](const Packet& response) { answer(asker, response); }));
 }
 
 // ---- questions

@@ -58,6 +58,7 @@ class Dispatcher : public transport::PacketHandler {
   void take(const Asker& asker, const SnapshotRequest& request);
   void take(const Asker& asker, const PurgeRequest& request);
   void take(const Asker& asker, const VerifyBucketRequest& request);
+  void take(const Asker& asker, JobsRequest request);
   void take(const Asker& asker, const LeaderRequest& request);
   void take(const Asker& asker, const StatusRequest& request);
   void take(const Asker& asker, const MembersRequest& request);

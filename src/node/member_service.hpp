@@ -14,6 +14,7 @@
 #include "node/bucket_backup.hpp"
 #include "node/compaction_runner.hpp"
 #include "node/engine/engine.hpp"
+#include "node/job_relay.hpp"
 #include "node/member_topics.hpp"
 #include "node/reading/retention_runner.hpp"
 #include "node/reading/tails.hpp"
@@ -48,7 +49,8 @@ class MemberService : public service::Service {
         limit_watch_(io, engine.replica(), std::move(other_limits)),
         compaction_(io, logs_, engine),
         store_(io, status.self, engine),
-        revocations_(std::move(keyring), store_, std::move(on_revoked)) {}
+        revocations_(std::move(keyring), store_, std::move(on_revoked)),
+        jobs_(io, status.self, engine, *this) {}
 
   Tails& tails() { return tails_; }
   void start_backup(asio::io_context& io, const Options& options, const std::string& cluster) {
@@ -73,6 +75,7 @@ class MemberService : public service::Service {
   void on_step() {
     store_.on_step();
     logs_.on_step();
+    jobs_.on_step();
     revocations_.on_step(engine_.replica().store(), engine_.replica().leader().has_value());
     elections_.on_step(engine_.replica());
     watch_commits();
@@ -126,6 +129,9 @@ class MemberService : public service::Service {
   std::size_t store_watches() const { return store_.watches(); }
 
  private:
+  Subscription call_jobs(JobsRequest request, service::OnReply<JobsAnswer> done) override {
+    return jobs_.call(std::move(request), std::move(done));
+  }
   MemberReport report_of(NodeId id) const {
     return id == status_.self ? own_report() : members_.report_of(id);
   }
@@ -154,6 +160,7 @@ class MemberService : public service::Service {
   CompactionRunner compaction_;
   MemberStore store_;
   Revocations revocations_;
+  JobRelay jobs_;
   ElectionHistory elections_;
   CommitStall stall_{status_.heartbeat};
   std::unique_ptr<BucketBackup> backup_;

@@ -95,18 +95,6 @@ void MemberTopics::confirm(OnDone done) {
   });
 }
 
-std::optional<ErrorAnswer> MemberTopics::refuse_level(std::uint32_t level, const std::string& feature) const {
-  const replication::Replica& replica = engine_.replica();
-  if (replica.decided_state().level() >= level) return std::nullopt;
-  for (const auto& [id, member] : replica.decided_state().members().all()) {
-    if (replica.level_of(id).value_or(level) >= level) continue;
-    return refusal(ErrorCode::version,
-                   name_of(id) + " (" + member.address + ") runs an older release, which cannot " + feature,
-                   "finish the upgrade first");
-  }
-  return std::nullopt;
-}
-
 bool MemberTopics::can_store_configs() const {
   const replication::Replica& replica = engine_.replica();
   return replica.decided_state().has_configs() ||
@@ -139,7 +127,8 @@ void MemberTopics::submit(const ChangeTopicRequest& request, OnDone done) {
   if (level >= state::configs_level) {
     const char* feature =
         level == state::configs_level ? "store topic configs" : "apply this retention or compaction";
-    if (auto refused = refuse_level(level, feature)) return done(tl::unexpected(*std::move(refused)));
+    if (auto refused = refuse_level(engine_.replica(), level, feature))
+      return done(tl::unexpected(*std::move(refused)));
   }
   OnDone on_changed = [this, request, level, done = std::move(done)](const service::Reply<Done>& answer) {
     if (!answer && answer.error().code == ErrorCode::unknown &&

@@ -18,6 +18,7 @@
 #include "node/reading/read_index.hpp"
 #include "node/reading/tails.hpp"
 #include "node/relay.hpp"
+#include "node/report/refusals.hpp"
 #include "service/topic_service.hpp"
 
 namespace bellwether::node {
@@ -70,12 +71,13 @@ class MemberTopics : public service::TopicService {
   bool allows_share_groups() const override {
     return engine_.replica().decided_state().level() >= state::share_groups_level;
   }
+  bool allows_jobs() const override { return engine_.replica().decided_state().level() >= state::jobs_level; }
   bool allows_consumer_protocol() const override {
     return engine_.replica().decided_state().level() >= state::consumer_protocol_level;
   }
   Index decided() const override { return engine_.replica().decided(); }
   std::optional<ErrorAnswer> refuse_transactions() const override {
-    return refuse_level(state::transactions_level, "take part in transactions");
+    return refuse_level(engine_.replica(), state::transactions_level, "take part in transactions");
   }
 
  private:
@@ -106,8 +108,6 @@ class MemberTopics : public service::TopicService {
   std::unique_ptr<service::MessageStream> begin_stream(const service::StreamRequest& request,
                                                        const service::GrantPtr& grant,
                                                        std::function<void()> on_more) override;
-  // Returns an error if a member is known not to speak the level. `feature` says what that member cannot do.
-  std::optional<ErrorAnswer> refuse_level(std::uint32_t level, const std::string& feature) const;
   void submit(const ChangeTopicRequest& request, OnDone done);
   void tell_watchers();
 

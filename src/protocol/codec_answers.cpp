@@ -127,6 +127,19 @@ void fields(auto& io, Is<LogMessages> auto& messages) {
   io.check(check_runs, messages);
 }
 
+void fields(auto& io, Is<TakenJob> auto& job) {
+  io.field("attempt", job.attempt);
+  io.field("receipt", job.receipt);
+}
+
+void fields(auto& io, Is<JobsAnswer> auto& answer) {
+  io.field("lock_ms", answer.lock_ms);
+  io.field("jobs", answer.jobs);
+  io.optional("refused", answer.refused);
+  io.optional("why", answer.why_refused);
+  fields(io, answer.messages);
+}
+
 void fields(auto& io, Is<ReadPlace> auto& place) {
   io.field("log_id", place.log_id);
   io.field("next", place.next, rule::Numbers{"a list of offsets"});
@@ -256,6 +269,7 @@ std::span<const PacketRow> answer_rows() {
       packet_row<Renewed>("renewed"),
       packet_row<Messages>("messages", {.takes_body = true}),
       packet_row<LogMessages>("log-messages", {.takes_body = true}),
+      packet_row<JobsAnswer>("jobs", {.takes_body = true}),
       packet_row<ReadPlace>("place"),
       packet_row<TextMessage>("message"),
       packet_row<End>("end"),

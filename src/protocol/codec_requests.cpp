@@ -8,6 +8,7 @@
 #include "protocol/codec_fields.hpp"
 #include "protocol/codec_parts.hpp"
 #include "protocol/command.hpp"
+#include "protocol/job_calls.hpp"
 
 namespace bellwether {
 namespace {
@@ -17,6 +18,8 @@ constexpr std::string_view append_to_type = "append-to";
 // In the order of ChangeLogRequest::Action.
 constexpr std::array<std::string_view, 6> log_actions = {"prepare", "ensure", "make",
                                                          "set",     "remove", "trim"};
+// The names are in the order of JobsRequest::Action.
+constexpr std::array<std::string_view, 5> job_actions = {"take", "accept", "release", "reject", "renew"};
 
 bool needs_logs(const Packet& append) { return std::get<AppendRequest>(append).needs_logs(); }
 
@@ -153,6 +156,16 @@ void write_field(PacketWriter& out, std::string_view name, ChangeLogRequest::Act
   out.text(name, log_actions[static_cast<std::size_t>(action)]);
 }
 
+void read_field(PacketReader& in, std::string_view name, JobsRequest::Action& action) {
+  const auto* found = std::ranges::find(job_actions, in.text(name));
+  in.expect(found != job_actions.end(), name, "take, accept, release, reject or renew");
+  action = static_cast<JobsRequest::Action>(found - job_actions.begin());
+}
+
+void write_field(PacketWriter& out, std::string_view name, JobsRequest::Action action) {
+  out.word(name, job_actions.at(static_cast<std::size_t>(action)));
+}
+
 // ---- packets
 
 template <typename Io>
@@ -277,6 +290,20 @@ void fields(auto& io, Is<VerifyBucketRequest> auto& verify) {
   io.optional("ticket", verify.ticket);
 }
 
+void fields(auto& io, Is<JobsRequest> auto& call) {
+  io.field("action", call.action);
+  io.field("log", call.topic);
+  io.check(check_log_name, call.topic);
+  io.optional("limit", call.limit, rule::AtMost{jobs_per_call_max});
+  io.optional("wait_ms", call.wait_ms, rule::AtMost{job_wait_ms_max});
+  io.optional("receipts", call.receipts);
+  io.require(call.receipts.size() <= jobs_per_call_max, "there are more than 100 receipts",
+             "send several requests");
+  io.body(call.group);
+  io.require(command::is_group_name(call.group.text()), "the body is not the name of a group",
+             "the name of a group has 1 to 255 bytes");
+}
+
 void fields(auto& io, Is<BackupRequest> auto& backup) {
   if (io.has("level", backup.level != BackupRequest().level)) io.field("level", backup.level);
   // An empty copy sends neither of the next two fields, and any other sends both.
@@ -323,6 +350,7 @@ std::span<const PacketRow> request_rows() {
       packet_row<SnapshotRequest>("snapshot"),
       packet_row<PurgeRequest>("purge"),
       packet_row<VerifyBucketRequest>("verify-bucket"),
+      packet_row<JobsRequest>("call-jobs", {.takes_body = true}),
       packet_row<BackupRequest>("backup"),
       packet_row<ArticlePacket>(""),  // the only packet without a "type"
   };

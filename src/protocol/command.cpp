@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "protocol/byte_fields.hpp"
+#include "protocol/group_configs.hpp"
 #include "protocol/login_revocation.hpp"
 
 namespace bellwether {
@@ -296,6 +297,19 @@ bool has_one_for_share_groups(std::span<const std::byte> bytes) {
     GroupFence fence;
     fields(io, fence);
     if (fence.is_share) return true;
+  }
+  return false;
+}
+
+bool has_one_for_jobs(std::span<const std::byte> bytes) {
+  for (FieldReader in(bytes); in.left() > 0;) {
+    const auto [kind, encoded] = take_encoded_command(in);
+    if (kind != kind_of<ConfigureGroup>()) continue;
+    FieldReader body(encoded);
+    ByteReader io(body);
+    ConfigureGroup change;
+    fields(io, change);
+    if (sets_job_configs(change.edits)) return true;
   }
   return false;
 }

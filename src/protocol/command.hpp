@@ -318,6 +318,8 @@ bool may_grow(const Command& command);
 bool has_one_for_readers(std::span<const std::byte> bytes);
 // Returns true if one of these valid commands is for a share group, or changes the configs of a group.
 bool has_one_for_share_groups(std::span<const std::byte> bytes);
+// Returns true if one of these valid commands sets a group config that Kafka lacks.
+bool has_one_for_jobs(std::span<const std::byte> bytes);
 // Returns the greatest cause among the compactions in these valid commands, or nullopt if there is no compaction.
 std::optional<Compact::Cause> compaction_in(std::span<const std::byte> bytes);
 

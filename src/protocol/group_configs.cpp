@@ -12,7 +12,6 @@
 namespace bellwether {
 namespace {
 
-constexpr std::string_view offset_reset_config = "share.auto.offset.reset";
 constexpr std::size_t group_config_bytes_max = 255;
 
 bool skip_prefix(std::string_view& text, std::string_view prefix) {
@@ -76,6 +75,7 @@ std::span<const ConfigDefinition> group_config_definitions() {
       {offset_reset_config, text, "latest", "Where the group begins when it first subscribes to a topic."},
       bounded("share.delivery.count.limit", "5", 2, share_attempts_max,
               "A record fails after this many attempts."),
+      bounded(delivery_delay_config, "0", 0, 604'800'000, "A record waits this long after its append."),
       bounded("share.heartbeat.interval.ms", "5000", 5'000, 15'000, "How often a member sends a heartbeat."),
       {"share.isolation.level", text, "read_uncommitted",
        "Whether records of open and aborted transactions are delivered.", 0,
@@ -85,8 +85,12 @@ std::span<const ConfigDefinition> group_config_definitions() {
       bounded("share.record.lock.duration.ms", "30000", 1'000, 3'600'000,
               "How long a worker has for a record."),
       {"share.renew.acknowledge.enable", boolean, "true", "Whether a worker may renew its locks."},
+      bounded(retry_backoff_max_config, "900000", 0, 3'600'000, "The longest wait before a retry."),
+      bounded(retry_backoff_config, "0", 0, 3'600'000,
+              "The wait before the first retry, which doubles for each further one."),
       bounded("share.session.timeout.ms", "45000", 45'000, 60'000,
               "A silent member is removed after this time."),
+      bounded(worker_limit_config, "0", 0, 10'000, "How many records a worker may hold; 0 sets no limit."),
       bounded("streams.assignment.interval.ms", "1000", 0, 15'000, unused),
       {"streams.assignor.name", text, "sticky", unused, 0, "sticky"},
       bounded("streams.heartbeat.interval.ms", "5000", 5'000, 15'000, unused),
@@ -118,6 +122,14 @@ tl::expected<std::string, std::string> group_config_edit(std::string_view name,
   return config_edit(name, trimmed);
 }
 
+bool sets_job_configs(std::string_view edits) {
+  return std::ranges::any_of(
+      std::array{retry_backoff_config, retry_backoff_max_config, worker_limit_config, delivery_delay_config},
+      [edits](std::string_view name) {
+        return edits.find(std::string(name) + '=') != std::string_view::npos;
+      });
+}
+
 ShareSettings::ShareSettings(std::string_view configs) {
   const auto text = [configs](std::string_view name) {
     const ConfigDefinition& definition = *find_group_definition(name);
@@ -127,7 +139,8 @@ ShareSettings::ShareSettings(std::string_view configs) {
   const auto integer = [&](std::string_view name) {
     return static_cast<std::int32_t>(parse_config_integer(text(name)).value_or(0));
   };
-  if (text(offset_reset_config) == "earliest") start = Start::earliest;
+  if (find_config(configs, offset_reset_config))
+    start = text(offset_reset_config) == "earliest" ? Start::earliest : Start::latest;
   if (const auto ago_ms = reset_duration_ms(text(offset_reset_config))) {
     start = Start::by_duration;
     start_ago_ms = *ago_ms;
@@ -141,11 +154,21 @@ ShareSettings::ShareSettings(std::string_view configs) {
   heartbeat_interval_ms = integer("share.heartbeat.interval.ms");
   dead_letter_topic = text(dead_letter_topic_config);
   copies_records = ascii::equals_ignoring_case(text(dead_letter_copy_config), "true");
+  backoff_ms = static_cast<std::uint32_t>(integer(retry_backoff_config));
+  backoff_ms_max = static_cast<std::uint32_t>(integer(retry_backoff_max_config));
+  worker_locks_max = static_cast<std::uint32_t>(integer(worker_limit_config));
+  delay_ms = static_cast<std::uint32_t>(integer(delivery_delay_config));
+}
+
+std::uint32_t ShareSettings::backoff_after(std::uint8_t ended_attempts) const {
+  if (ended_attempts == 0) return 0;
+  const unsigned doublings = std::min(ended_attempts, share_attempts_max) - 1U;
+  return std::min(backoff_ms << doublings, backoff_ms_max);
 }
 
 bool takes_dead_letters(std::string_view topic_configs) {
-  return ascii::equals_ignoring_case(
-      find_config(topic_configs, "errors.deadletterqueue.group.enable").value_or(""), "true");
+  return ascii::equals_ignoring_case(find_config(topic_configs, dead_letter_allowance_config).value_or(""),
+                                     "true");
 }
 
 }  // namespace bellwether

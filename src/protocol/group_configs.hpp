@@ -17,18 +17,31 @@ namespace bellwether {
 
 constexpr std::string_view dead_letter_topic_config = "errors.deadletterqueue.topic.name";
 constexpr std::string_view dead_letter_copy_config = "errors.deadletterqueue.copy.record.enable";
+// This is a config of the dead-letter topic.
+constexpr std::string_view dead_letter_allowance_config = "errors.deadletterqueue.group.enable";
+constexpr std::string_view offset_reset_config = "share.auto.offset.reset";
+// Kafka lacks the next four configs, and they need state::jobs_level.
+constexpr std::string_view retry_backoff_config = "share.retry.backoff.ms";
+constexpr std::string_view retry_backoff_max_config = "share.retry.backoff.max.ms";
+constexpr std::string_view worker_limit_config = "share.worker.max.record.locks";
+constexpr std::string_view delivery_delay_config = "share.delivery.delay.ms";
+
+// `bellwetherctl redrive` commits as the consumer group whose name is that of the share group with this ending.
+constexpr std::string_view redrive_group_suffix = ".redrive";
 
 constexpr std::uint8_t share_attempts_max = 10;
 constexpr std::uint32_t share_window_max = 4'000;
 
 // The definitions are in the order of their names.
 std::span<const ConfigDefinition> group_config_definitions();
-// Returns null if Kafka has no such group config.
+// Returns null if there is no such group config.
 const ConfigDefinition* find_group_definition(std::string_view name);
 
 // Returns the line of an edit that sets the config, or resets it if there is no value. The error is a text for the user.
 tl::expected<std::string, std::string> group_config_edit(std::string_view name,
                                                          std::optional<std::string_view> value);
+// Returns true if the edits set one of the configs that Kafka lacks.
+bool sets_job_configs(std::string_view edits);
 
 struct ShareSettings {
   enum class Start : std::uint8_t { latest, earliest, by_duration };
@@ -36,7 +49,11 @@ struct ShareSettings {
   // A config that is not set has its default.
   explicit ShareSettings(std::string_view configs = {});
 
-  Start start = Start::latest;
+  // Returns how long a record waits after this many attempts have ended without failing it (QU12).
+  std::uint32_t backoff_after(std::uint8_t ended_attempts) const;
+
+  // The start is nullopt unless it is set, because its default differs between Kafka's workers and HTTP's.
+  std::optional<Start> start;
   std::int64_t start_ago_ms = 0;
   bool reads_committed = false;
   std::int32_t lock_ms = 0;
@@ -48,6 +65,11 @@ struct ShareSettings {
   // The name is empty if failed records are skipped.
   std::string dead_letter_topic;
   bool copies_records = false;
+  // The first three are 0 if they are turned off.
+  std::uint32_t backoff_ms = 0;
+  std::uint32_t worker_locks_max = 0;
+  std::uint32_t delay_ms = 0;
+  std::uint32_t backoff_ms_max = 0;
 };
 
 // Returns true if a topic with these configs has errors.deadletterqueue.group.enable=true (QU11).

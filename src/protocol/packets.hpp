@@ -197,6 +197,19 @@ struct VerifyBucketRequest {
   std::uint64_t term = 0;
   std::uint64_t ticket = 0;
 };
+// A member relays a call of an HTTP worker to the leader (docs/internals/share-groups.md, QU16).
+struct JobsRequest {
+  enum class Action : std::uint8_t { take, accept, release, reject, renew };
+
+  Action action = Action::take;
+  // The name is the packet's body, because it need not be UTF-8.
+  Bytes group = {};
+  std::string topic = {};
+  // The first two fields are for `take`, and the receipts for the other actions.
+  std::uint64_t limit = 0;
+  std::uint64_t wait_ms = 0;
+  std::vector<std::string> receipts = {};
+};
 struct StatusRequest {};
 struct MembersRequest {};
 // The packet of the article that this project grew out of: {"source":{...},"dest":{...},"message":"..."}.
@@ -256,6 +269,19 @@ struct LogMessages {
   std::vector<MessageRun> runs;
   // The messages of all runs, as in AppendRequest::messages. Each piece holds whole ones.
   std::vector<Bytes> body;
+};
+struct TakenJob {
+  std::uint32_t attempt = 0;
+  std::string receipt;
+};
+struct JobsAnswer {
+  std::uint64_t lock_ms = 0;
+  // Each job has a run of one message, in the same order.
+  std::vector<TakenJob> jobs = {};
+  LogMessages messages = {};
+  // The action did not apply to these receipts. The text has the reason for the first one.
+  std::vector<std::string> refused = {};
+  std::string why_refused = {};
 };
 // Where the answer to a ReadRequest goes on.
 struct ReadPlace {
@@ -398,7 +424,7 @@ using PacketVariant =
                  Registered, Appended, Ran, Renewed, Messages, TextMessage, End, Done, BackupAnswer,
                  StatusAnswer, MembersAnswer, ErrorAnswer, ReadRequest, LogMessages, ReadPlace,
                  AbortTransactionRequest, PurgeRequest, PurgeAnswer, VerifyBucketRequest, VerifyBucketAnswer,
-                 Message>;
+                 JobsRequest, JobsAnswer, Message>;
 
 // The functions that copy, move and destroy a variant of so many types take the compiler about four seconds, so they are
 // compiled once, in packets.cpp, and not in every file that handles a packet.

@@ -40,7 +40,9 @@ enum class Kind {
   old_transaction,
   waiting_consumers,
   dead_letter_topic,
+  expiring_locks,
   stalled_group,
+  failed_jobs,
   lost_messages,
   critical_service,
 };
@@ -84,7 +86,9 @@ constexpr auto kinds = std::to_array<KindTraits>({
     {"old-transaction", Subject::topic},
     {"waiting-consumers", Subject::group},
     {"dead-letter-topic", Subject::group},
+    {"expiring-locks", Subject::group},
     {"stalled-group", Subject::group},
+    {"failed-jobs", Subject::group},
     {"lost-messages", Subject::group},
     {"critical-service", Subject::service},
 });

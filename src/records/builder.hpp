@@ -10,6 +10,7 @@
 #include <string>
 
 #include "base/bytes.hpp"
+#include "protocol/stored_batch.hpp"
 #include "records/message.hpp"
 
 namespace bellwether::records {
@@ -61,5 +62,10 @@ struct MadeBatch {
 
 // Converts a slice of a plain batch to a record batch. The messages get the timestamp of their log entry, and no key.
 MadeBatch batch_of_plain(const PlainSlice& slice);
+
+inline Bytes as_record_batch(const StoredBatch& batch) {
+  return batch.is_record_batch ? batch.bytes
+                               : batch_of_plain({batch.bytes.span(), batch.offset, batch.time_ms}).bytes;
+}
 
 }  // namespace bellwether::records

@@ -11,6 +11,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -43,6 +44,11 @@ class Unpacked {
   }
   // Returns the position of the first message whose offset_delta() is at least `delta`.
   std::uint32_t position_of(std::uint32_t delta) const;
+  // Returns the position of the message with this offset_delta(), or nullopt if compaction has removed the message.
+  std::optional<std::uint32_t> find(std::uint32_t delta) const {
+    const std::uint32_t position = position_of(delta);
+    return position < count_ && offset_delta(position) == delta ? std::optional(position) : std::nullopt;
+  }
   const BatchHeader& header() const { return header_; }
   bool is_readable() const { return stand_in_.empty(); }
   // Returns why the batch is unreadable, such as "it unpacks to more than 64 MiB", or an empty string.

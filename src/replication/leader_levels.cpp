@@ -32,6 +32,9 @@ constexpr auto features_of_levels = std::to_array<LevelFeatures>({
      "logins can be revoked once every member runs a release that has them: "},
     {state::share_groups_level,
      "share groups and group configs work once every member runs a release that has them: "},
+    {state::jobs_level,
+     "HTTP workers, back-off, worker limits and delays work once every member runs a release that has "
+     "them: "},
 });
 
 }  // namespace

@@ -12,6 +12,7 @@
 
 #include "service/service.hpp"
 #include "state/consumer_groups.hpp"
+#include "state/group_progress.hpp"
 #include "state/topics_view.hpp"
 
 namespace bellwether::service {
@@ -43,8 +44,10 @@ class GroupMembers {
   virtual state::TopicsView::AssignedTopics assigned_topics() const = 0;
   // Returns how many records the workers of a share group have locked, for the partitions that have any. Returns
   // nullopt unless this node is the leader, because locks are only in the leader's memory (QU6).
-  virtual std::optional<std::map<PartitionId, std::uint32_t>> locked_records(
+  virtual std::optional<std::map<PartitionId, state::LockCount>> locked_records(
       std::string_view group) const = 0;
+  // Returns the share groups whose locks keep expiring at workers that are alive, with the numbers of those locks.
+  virtual std::map<std::string, std::uint64_t> expiring_locks() const = 0;
 };
 
 // The function is empty at a node without the Kafka front end.

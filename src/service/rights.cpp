@@ -202,9 +202,9 @@ constexpr Right right_of_kind() {
   // These packets are not requests, and their senders get an error that says so.
   if (is_one_of<Kind, Login, Joined, LeaderAnswer, Registered, Appended, Ran, Renewed, Messages, TextMessage,
                 End, Done, PurgeAnswer, BackupAnswer, StatusAnswer, MembersAnswer, ErrorAnswer, LogMessages,
-                ReadPlace, VerifyBucketAnswer>)
+                ReadPlace, VerifyBucketAnswer, JobsAnswer>)
     return Right::token;
-  // Hello, Join, Message and RenewRequest are only for members, and so is any new packet that this function
+  // Hello, Join, Message, RenewRequest and JobsRequest are only for members, and so is any new packet that this function
   // does not list.
   return Right::member;
 }

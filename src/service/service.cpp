@@ -1,6 +1,9 @@
 #include "service/service.hpp"
 
 #include "protocol/error_answer.hpp"
+#include "service/group_members.hpp"
+#include "service/store_service.hpp"
+#include "service/topic_service.hpp"
 
 namespace bellwether::service {
 
@@ -11,6 +14,37 @@ ErrorAnswer not_joined_yet() {
 void Service::move_leader(NodeId member, const GrantPtr& grant, OnAnswered done) {
   if (auto refusal = refuse(grant, access::Right::operate)) return done(*std::move(refusal));
   move_leader(member, std::move(done));
+}
+
+// Adding a topic to a group is like joining it by Kafka's protocol, which needs all topics that its members read.
+std::optional<ErrorAnswer> Service::refuse_jobs(const JobsRequest& request, const GrantPtr& grant) {
+  if (auto denial = refuse(grant, OfTopic{access::Right::read, request.topic})) return denial;
+  const auto assigned_topics = assigned_topics_at(*this);
+  if (!grant || request.action != JobsRequest::Action::take || store() == nullptr || !assigned_topics)
+    return std::nullopt;
+  const state::ConsumerGroups groups = store()->snapshot().readers();
+  const state::ConsumerGroup* group = groups.find(request.group.text());
+  const state::Topic* topic = logs()->logs().find(request.topic);
+  if (group == nullptr || !group->is_share() || group->members() == 0 || topic == nullptr ||
+      group->find(topic->partitions.front()) != nullptr)
+    return std::nullopt;
+  for (const std::string& name : assigned_topics(*group).topics) {
+    if (refuse(grant, OfTopic{access::Right::read, name}))
+      return refusal(ErrorCode::refused,
+                     "the token of " + grant->name() + " may not read every topic of the group's members",
+                     "use another group");
+  }
+  return std::nullopt;
+}
+
+Subscription Service::call_jobs(JobsRequest request, const GrantPtr& grant, OnReply<JobsAnswer> done) {
+  if (auto denial = refuse_jobs(request, grant)) return done(tl::unexpected(*std::move(denial))), nullptr;
+  return call_jobs(std::move(request), std::move(done));
+}
+
+Subscription Service::call_jobs(JobsRequest /*request*/, OnReply<JobsAnswer> done) {
+  done(tl::unexpected(not_joined_yet()));
+  return nullptr;
 }
 
 }  // namespace bellwether::service

@@ -18,6 +18,7 @@
 #include "protocol/packets.hpp"
 #include "service/client_addresses.hpp"
 #include "service/problems.hpp"
+#include "service/reply.hpp"
 #include "service/rights.hpp"
 #include "service/sync_state.hpp"
 #include "service/waits.hpp"
@@ -26,6 +27,7 @@
 namespace bellwether::service {
 
 class GroupMembers;
+class JobQueues;
 class TopicService;
 using LogService = TopicService;
 class StoreService;
@@ -111,6 +113,8 @@ class Service {
   virtual void learn_revoked(OnAnswered done) { done(Done{}); }
   // Hands the leadership from this member to another one.
   void move_leader(NodeId member, const GrantPtr& grant, OnAnswered done);  // Done
+  // Has the leader carry out a call of an HTTP worker. Destroying the handle cancels the call.
+  [[nodiscard]] Subscription call_jobs(JobsRequest request, const GrantPtr& grant, OnReply<JobsAnswer> done);
   // A node that is no member yet has no heartbeats to answer, and does all work at once.
   virtual WorkService& workers() { return at_once_; }
   // These two return null while this node is no member.
@@ -124,17 +128,23 @@ class Service {
   // The Kafka front end offers what it knows of consumers to the other front ends. Without it the result is null.
   void offer_group_members(std::weak_ptr<GroupMembers> members) { group_members_ = std::move(members); }
   std::shared_ptr<GroupMembers> group_members() const { return group_members_.lock(); }
+  void offer_job_queues(std::weak_ptr<JobQueues> queues) { job_queues_ = std::move(queues); }
+  std::shared_ptr<JobQueues> job_queues() const { return job_queues_.lock(); }
   void offer_problems(std::weak_ptr<ProblemList> problems) { problems_ = std::move(problems); }
   std::shared_ptr<ProblemList> problems() const { return problems_.lock(); }
 
  protected:
-  // This function runs after the permission check. Front ends cannot call it, so none can skip the check.
+  // These functions run after the permission check. Front ends cannot call them, so none can skip the check.
   virtual void move_leader(NodeId, OnAnswered done) { done(ErrorAnswer{}); }
+  virtual Subscription call_jobs(JobsRequest request, OnReply<JobsAnswer> done);
 
  private:
+  std::optional<ErrorAnswer> refuse_jobs(const JobsRequest& request, const GrantPtr& grant);
+
   WorkService at_once_;
   Waits waits_;
   std::weak_ptr<GroupMembers> group_members_;
+  std::weak_ptr<JobQueues> job_queues_;
   std::weak_ptr<ProblemList> problems_;
 };
 

@@ -142,6 +142,9 @@ class TopicService {
   // These functions do the same for share groups.
   virtual bool allows_share_groups() const { return true; }
   void prepare_share_groups(OnDone done);
+  // These functions do the same for HTTP workers.
+  virtual bool allows_jobs() const { return true; }
+  void prepare_jobs(OnDone done);
   // Returns true if the member runs a release without topics, which does not speak Kafka's protocol either.
   virtual bool is_of_older_release(NodeId) const { return false; }
   virtual MemberState state_of(NodeId) const { return {}; }

@@ -5,10 +5,11 @@
 namespace bellwether::state {
 namespace {
 
-std::uint64_t locked_in(const ConsumerGroup& group, PartitionId partition, const LockCounts& locks) {
-  if (!locks) return 0;
+LockCount locked_in(const ConsumerGroup& group, PartitionId partition, const LockCounts& locks) {
+  if (!locks) return {};
   const auto found = locks->find(group.name());
-  return found != locks->end() && found->second.contains(partition) ? found->second.at(partition) : 0;
+  return found != locks->end() && found->second.contains(partition) ? found->second.at(partition)
+                                                                    : LockCount();
 }
 
 }  // namespace
@@ -29,6 +30,7 @@ std::uint64_t deleted_unfinished(const ConsumerGroup& group, const CommittedOffs
 
 ShareJobs& ShareJobs::operator+=(const ShareJobs& more) {
   waiting += more.waiting;
+  retrying += more.retrying;
   running += more.running;
   awaiting_letters += more.awaiting_letters;
   dead_letters += more.dead_letters;
@@ -43,10 +45,13 @@ ShareJobs jobs_in(const ConsumerGroup& group, const TopicsView::Partition& parti
   if (start == nullptr) return {.waiting = partition.kept_from(partition.first)};
   const ShareWindow window = ShareWindow::decode(start->text());
   const std::uint64_t lag = window.lag(start->next, partition.gaps, partition.first, partition.committed_end);
-  const std::uint64_t running = locked_in(group, partition.id, locks);
+  const auto [running, retries] = locked_in(group, partition.id, locks);
   const std::uint64_t awaiting = window.awaiting_letters();
   // A worker may hold a record of an open transaction, which counts for no lag.
-  return {.waiting = lag - std::min(lag, running + awaiting),
+  const std::uint64_t waiting = lag - std::min(lag, running + awaiting);
+  const std::uint64_t retried = window.retried();
+  return {.waiting = waiting,
+          .retrying = std::min(waiting, retried - std::min<std::uint64_t>(retried, retries)),
           .running = running,
           .awaiting_letters = awaiting,
           .dead_letters = window.totals.dead_letters,

@@ -22,12 +22,19 @@ std::uint64_t lag_of(const ConsumerGroup& group, const CommittedOffset& committe
 std::uint64_t deleted_unfinished(const ConsumerGroup& group, const CommittedOffset& committed,
                                  const TopicsView::Partition& partition);
 
+struct LockCount {
+  std::uint32_t records = 0;
+  // This many of the locked records are in a later attempt than their first.
+  std::uint32_t retries = 0;
+};
 // These are the numbers of locked records, by group and partition. Only the leader knows them (QU6).
-using LockCounts = std::optional<std::map<std::string, std::map<PartitionId, std::uint32_t>>>;
+using LockCounts = std::optional<std::map<std::string, std::map<PartitionId, LockCount>>>;
 
 struct ShareJobs {
   // If the locks are unknown, the running jobs count as waiting.
   std::uint64_t waiting = 0;
+  // This many of the waiting jobs have had an attempt.
+  std::uint64_t retrying = 0;
   std::uint64_t running = 0;
   std::uint64_t awaiting_letters = 0;
   std::uint64_t dead_letters = 0;

@@ -86,4 +86,17 @@ std::uint64_t ShareWindow::awaiting_letters() const {
   return count;
 }
 
+std::uint64_t ShareWindow::retried() const {
+  std::uint64_t count = 0;
+  for (const auto& [record, length] : runs)
+    count += record.state == ShareRecord::State::unfinished && record.attempts > 0 ? length : 0;
+  return count;
+}
+
+std::uint64_t ShareWindow::length() const {
+  std::uint64_t count = 0;
+  for (const Run& run : runs) count += run.length;
+  return count;
+}
+
 }  // namespace bellwether::state

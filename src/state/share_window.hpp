@@ -61,6 +61,10 @@ struct ShareWindow {
   std::uint64_t lag(Offset start, const OffsetGaps& gaps, Offset first, Offset end) const;
   // Returns how many records wait for their dead letter. They count for the lag.
   std::uint64_t awaiting_letters() const;
+  // Returns how many unfinished records have had an attempt.
+  std::uint64_t retried() const;
+  // Returns the distance from the start to the end of the last record whose attempt has ended.
+  std::uint64_t length() const;
 };
 
 }  // namespace bellwether::state

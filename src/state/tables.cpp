@@ -20,8 +20,10 @@ constexpr std::uint64_t leaderships_passed_over = 1'000;
 
 std::uint32_t level_for_commands(const Bytes& commands, std::uint32_t present) {
   const auto bytes = commands.span();
-  const bool has_groups = present < share_groups_level && command::has_one_for_readers(bytes);
-  if (has_groups && command::has_one_for_share_groups(bytes)) return share_groups_level;
+  const bool has_groups = present < jobs_level && command::has_one_for_readers(bytes);
+  if (has_groups && command::has_one_for_jobs(bytes)) return jobs_level;
+  if (has_groups && present < share_groups_level && command::has_one_for_share_groups(bytes))
+    return share_groups_level;
   if (present < login_revocations_level && command::has_one_for_logins(bytes)) return login_revocations_level;
   return has_groups ? logs_level : store_level;
 }

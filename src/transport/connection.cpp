@@ -485,6 +485,7 @@ void Connection::close_after_output() {
 
 void Connection::close() { impl_->close(); }
 bool Connection::is_open() const { return impl_->is_open_; }
+bool Connection::takes_input() const { return is_open() && !impl_->is_input_over_; }
 std::size_t Connection::output_bytes() const { return impl_->output_bytes(); }
 std::size_t Connection::output_share() const { return impl_->output_share(); }
 

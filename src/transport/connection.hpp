@@ -74,6 +74,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void close();
 
   bool is_open() const;
+  // Returns false once the connection is closed, or the other side has closed its half.
+  bool takes_input() const;
   std::size_t output_bytes() const;         // queued and not yet taken by the system
   std::size_t output_share() const;         // of output that may be queued before its maker had better wait
   bool is_output_full(std::uint64_t slot);  // who answers in it had better wait until on_output_drained

@@ -22,6 +22,7 @@
 #include "api/http/query_names.hpp"
 #include "api/http/tokens_text.hpp"
 #include "api/http/topics/group_routes.hpp"
+#include "api/http/topics/job_routes.hpp"
 #include "api/http/topics/topic_routes.hpp"
 #include "api/http/transaction_calls.hpp"
 #include "service/service.hpp"
@@ -134,6 +135,10 @@ std::vector<Route> with_older_paths(std::vector<Route> table) {
   return table;
 }
 
+Route worker_route(std::string_view path, const char* parameters) {
+  return {path, Method::post, Right::read, call_jobs, {.needs_body = false, .parameters = parameters}};
+}
+
 const std::vector<Route> all = with_older_paths({
     Route{"/healthz", Method::get, Right::none, health, {.is_probe = true}},
     Route{"/readyz", Method::get, Right::none, readiness, {.is_probe = true, .has_verbose = true}},
@@ -218,6 +223,11 @@ const std::vector<Route> all = with_older_paths({
     Route{
         "/v1/groups/{group}/{topic}", Method::remove, Right::read, remove_group_offsets, {.parameters = ""}},
     Route{"/v1/groups/{group}/{topic}", Method::put, Right::read, move_reader, {.parameters = ""}},
+    worker_route("/v1/groups/{group}/{topic}/take", "limit,wait"),
+    worker_route("/v1/groups/{group}/{topic}/accept", "receipt"),
+    worker_route("/v1/groups/{group}/{topic}/release", "receipt"),
+    worker_route("/v1/groups/{group}/{topic}/reject", "receipt"),
+    worker_route("/v1/groups/{group}/{topic}/renew", "receipt"),
 });
 
 // A word in braces stands for any one name, an empty one too. Whether there is such a thing is looked up when the call is answered.

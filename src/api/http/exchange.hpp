@@ -29,6 +29,8 @@ class Exchange {
   virtual const std::shared_ptr<const access::Keyring>& keyring() const = 0;
   // Returns what the node answers in its own time, or an error that nobody hears if the connection has ended before.
   virtual asio::awaitable<Packet> ask(Question question) = 0;
+  // Does the same, and also ends the connection if the client closes its half meanwhile.
+  virtual asio::awaitable<Packet> ask_while_connected(Question question) = 0;
   // Returns what `work` makes of a body of that size on a worker, or a refusal (429) if the body has to give way meanwhile.
   virtual asio::awaitable<ReadAppend> read_on_worker(std::function<ReadAppend()> work, std::size_t bytes) = 0;
   virtual bool is_open() const = 0;

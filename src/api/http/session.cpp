@@ -435,15 +435,30 @@ asio::awaitable<Response> Session::ask_front_end(Request request) {
   co_return std::move(**answered);
 }
 
-asio::awaitable<Packet> Session::ask(Question question) {
+asio::awaitable<Packet> Session::ask(Question question) { return await_answer(std::move(question), false); }
+
+asio::awaitable<Packet> Session::ask_while_connected(Question question) {
+  return await_answer(std::move(question), true);
+}
+
+asio::awaitable<Packet> Session::await_answer(Question question, bool watches_input) {
   const auto answered = std::make_shared<std::optional<Packet>>();
   auto done = [self = shared_from_this(), answered](const Packet& answer) {
     *answered = answer;
     self->wakeup_.notify();
   };
   question(std::move(done));
-  while (!*answered && is_open_) co_await wakeup_.wait();
+  watches_input = watches_input && !*answered;
+  if (watches_input)
+    transport::spawn(socket_.get_executor(), shared_from_this(), &Session::watch_input,
+                     "watching an HTTP session");
+  while (!*answered && is_open_) {
+    co_await wakeup_.wait();
+    if (watches_input && is_eof_) close();
+  }
   step_.begin();
+  std::error_code ignored;
+  if (watches_input) socket_.cancel(ignored);
   if (!*answered) co_return Packet(ErrorAnswer{});  // nobody hears it any more
   co_return std::move(**answered);
 }

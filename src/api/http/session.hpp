@@ -52,6 +52,7 @@ class Session : public transport::Session, private Exchange, public std::enable_
   const std::shared_ptr<const access::Grant>& grant() const override { return permission_.grant(); }
   const std::shared_ptr<const access::Keyring>& keyring() const override { return permission_.keyring(); }
   asio::awaitable<Packet> ask(Question question) override;
+  asio::awaitable<Packet> ask_while_connected(Question question) override;
   asio::awaitable<ReadAppend> read_on_worker(std::function<ReadAppend()> work, std::size_t bytes) override;
   bool is_open() const override { return is_open_; }
   asio::awaitable<void> sleep() override { return wakeup_.wait(); }
@@ -79,6 +80,7 @@ class Session : public transport::Session, private Exchange, public std::enable_
   asio::awaitable<Response> ask_front_end(Request request);
   asio::awaitable<bool> stream(Response response, Manner manner);
   asio::awaitable<void> watch_input();
+  asio::awaitable<Packet> await_answer(Question question, bool watches_input);
   asio::awaitable<bool> send(Response response, Manner manner);
   // `beside`: what else is in memory until it is written.
   asio::awaitable<bool> write(std::string text, std::size_t beside = 0);

@@ -14,7 +14,8 @@ namespace bellwether::kafka {
 Server::Server(service::Service& service, const asio::any_io_executor& executor, const Options& options)
     : shared_(std::make_shared<SharedState>(service, options.limits)),
       runtime_(std::make_shared<CoordinatorRuntime>(service, executor, options.initial_rebalance_delay,
-                                                    options.consumer_session_timeout)) {
+                                                    options.consumer_session_timeout)),
+      job_queues_(make_job_queues(service, runtime_, executor)) {
   shared_->inside = options.inside;
   shared_->reauthentication_timeout = options.reauthentication_timeout;
   membership_ = service.when_member([this, &service, executor] {
@@ -47,6 +48,7 @@ Server::Server(service::Service& service, const asio::any_io_executor& executor,
   add_share_describe(apis, runtime_);
   add_share_resets(apis, runtime_);
   service.offer_group_members(runtime_);
+  service.offer_job_queues(job_queues_);
   runtime_->start();
 }
 

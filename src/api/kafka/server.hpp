@@ -47,6 +47,7 @@ class Server : public transport::SessionMaker {
  private:
   std::shared_ptr<SharedState> shared_;
   std::shared_ptr<CoordinatorRuntime> runtime_;
+  std::shared_ptr<service::JobQueues> job_queues_;
   Subscription membership_;
   Subscription leadership_;
 };

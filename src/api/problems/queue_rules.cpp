@@ -49,22 +49,65 @@ void check_dead_letters(const state::ConsumerGroup& group, const TopicFacts& fac
   }
 }
 
-// The total stays the same when the leader moves the start, so no job counts twice.
+void check_expiring_locks(const state::ConsumerGroup& group, const TopicFacts& facts, Report& report) {
+  const auto expired = facts.expiring_locks.find(group.name());
+  if (expired == facts.expiring_locks.end()) return;
+  const ShareSettings settings(group.configs());
+  const std::string longer_lock =
+      "share.record.lock.duration.ms=" + std::to_string(std::min(2 * settings.lock_ms, 3'600'000));
+  const bool takes_one = settings.worker_locks_max == 1;
+  // The topic decides which tokens see the problem.
+  std::string topic;
+  for (const state::TopicsView::Topic& each : facts.topics.topics()) {
+    if (topic.empty() && group.find(facts.topics.partitions_of(each).front().id) != nullptr)
+      topic = each.name;
+  }
+  report.add({.kind = Kind::expiring_locks,
+              .summary = "the locks of the group " + group.name() +
+                         " keep expiring at workers that are still there, so " +
+                         plural(expired->second, "job") + " ran again",
+              .advice = takes_one ? "Let the workers renew their locks, or lengthen the lock:"
+                                  : "A worker takes more jobs than it finishes within the lock. Lengthen "
+                                    "share.record.lock.duration.ms, or limit the jobs of each worker:",
+              .command = command_on(
+                  "group", group.name(),
+                  "--config " + (takes_one ? longer_lock : std::string(worker_limit_config) + "=1")),
+              .topic = topic,
+              .group = group.name(),
+              .inspect = command_on("group", group.name())});
+}
+
+bool is_redrive_group(const state::ConsumerGroup& group, const state::ConsumerGroups& groups) {
+  const std::string_view name = group.name();
+  if (group.is_share() || !name.ends_with(redrive_group_suffix)) return false;
+  const std::string_view queue = name.substr(0, name.size() - redrive_group_suffix.size());
+  // A removed queue leaves its configs behind.
+  return !ShareSettings(groups.configs_of(queue)).dead_letter_topic.empty() ||
+         (groups.find(queue) != nullptr && groups.find(queue)->is_share());
+}
+
+// The lost total stays the same when the leader moves the start, so no job counts twice.
 History::LostJobs lost_jobs_of(const state::ConsumerGroup& group, const state::CommittedOffset& start,
                                const state::TopicsView::Partition& partition, const History& history,
                                Time now, std::uint64_t* counter) {
-  const std::uint64_t stored =
-      state::ShareWindow::decode(state::ShareWindow::without_runs(start.text())).totals.lost;
-  const std::uint64_t total = stored + state::deleted_unfinished(group, start, partition);
-  if (total == 0) return {};
-  const auto known = history.lost_jobs.find({group.name(), partition.id});
-  const History::LostJobs before = known != history.lost_jobs.end()
-                                       ? known->second
-                                       : History::LostJobs{.total = history.has_seen_groups ? 0 : stored};
-  const std::uint64_t more = total - std::min(total, before.total);
-  if (counter != nullptr) *counter += more;
-  const std::uint64_t recent = more + (now - before.last < lost_jobs_shown_for ? before.recent : 0);
-  return {total, std::min(recent, total), more > 0 ? now : before.last};
+  const state::ShareTotals stored =
+      state::ShareWindow::decode(state::ShareWindow::without_runs(start.text())).totals;
+  History::LostJobs before;
+  if (const auto known = history.lost_jobs.find({group.name(), partition.id});
+      known != history.lost_jobs.end()) {
+    before = known->second;
+  } else if (!history.has_seen_groups) {
+    before = {{stored.lost}, {stored.skipped}, {stored.dead_letters}};
+  }
+  const auto follow = [now](const History::JobCount& count, std::uint64_t total) {
+    const std::uint64_t more = total - std::min(total, count.total);
+    const std::uint64_t recent = more + (now - count.last < lost_jobs_shown_for ? count.recent : 0);
+    return History::JobCount{total, std::min(recent, total), more > 0 ? now : count.last};
+  };
+  const std::uint64_t lost = stored.lost + state::deleted_unfinished(group, start, partition);
+  if (counter != nullptr) *counter += lost - std::min(lost, before.lost.total);
+  return {follow(before.lost, lost), follow(before.skipped, stored.skipped),
+          follow(before.dead_letters, stored.dead_letters)};
 }
 
 Problem problem_of_lost_jobs(const state::ConsumerGroup& group, const std::string& topic,
@@ -73,11 +116,58 @@ Problem problem_of_lost_jobs(const state::ConsumerGroup& group, const std::strin
           .summary = "the group " + group.name() + " has lost " + plural(jobs, "job") + " of " + topic +
                      ", deleted before a worker finished them",
           .advice =
-              "Lengthen the topic's retention, or add workers. They go on with the oldest job that is left, "
-              "so the group needs no reset:",
+              "If the topic was emptied on purpose, do nothing: this problem ends after an hour. Otherwise "
+              "lengthen its retention, or add workers. They go on with the oldest job that is left, so the "
+              "group needs no reset:",
           .command = command_on("group", group.name()),
           .topic = topic,
           .group = group.name()};
+}
+
+// A group that skips jobs by design has a silence of dead-letter-topic.
+void check_failed_jobs(const state::ConsumerGroup& group, const std::string& topic, std::uint64_t skipped,
+                       std::uint64_t dead_letters, Report& report) {
+  if (report.is_silenced(Kind::dead_letter_topic, group.name(), {})) skipped = 0;
+  if (skipped + dead_letters == 0) return;
+  Problem problem{
+      .kind = Kind::failed_jobs,
+      .summary = "the group " + group.name() + " has lately failed " + plural(skipped + dead_letters, "job") +
+                 " of " + topic,
+      .advice = "Find the cause in the workers' logs. Once it is fixed, run the dead letters again:",
+      .command = command_on("redrive", group.name()),
+      .topic = topic,
+      .group = group.name(),
+      .inspect = command_on("group", group.name())};
+  if (skipped > 0) {
+    problem.summary += ", and has skipped " + std::to_string(skipped) + " of them without a dead letter";
+    problem.advice =
+        "Find the cause in the workers' logs. To keep failed jobs and to survive outages, give the group a "
+        "dead-letter topic and a back-off, as docs/queues.md describes:";
+    problem.command = std::exchange(problem.inspect, {});
+  }
+  report.add(std::move(problem));
+}
+
+History::QueueProgress progress_of(const state::ConsumerGroup& group, const History& history, Time now) {
+  std::size_t hash = 0;
+  group.visit_places([&hash](const state::CommittedOffset& start) {
+    constexpr std::size_t odd = 1'000'003;
+    hash = (hash * odd + start.next) * odd + std::hash<std::string_view>()(start.text());
+  });
+  const auto known = history.queue_progress.find(group.name());
+  if (known != history.queue_progress.end() && known->second.hash == hash) return known->second;
+  return {hash, now};
+}
+
+bool has_full_window(const state::ConsumerGroup& group, const state::CommittedOffset& start) {
+  return state::ShareWindow::decode(start.text()).length() >= ShareSettings(group.configs()).window;
+}
+
+std::chrono::milliseconds longest_quiet_of(const state::ConsumerGroup& group) {
+  const ShareSettings settings(group.configs());
+  const auto last_retry = static_cast<std::uint8_t>(settings.attempts - 1);
+  return std::chrono::milliseconds(std::int64_t{settings.lock_ms} + settings.backoff_after(last_retry) +
+                                   settings.delay_ms);
 }
 
 // A reset empties the window, so --shift +1 would repeat the jobs that were finished after the start.

@@ -10,12 +10,25 @@ namespace bellwether::problems {
 std::map<std::string, bellwether::TopicRules> dead_letter_topics_in(const state::Topics& topics);
 // Reports a dead-letter topic that can take no letters of this group (QU11).
 void check_dead_letters(const state::ConsumerGroup& group, const TopicFacts& facts, Report& report);
+void check_expiring_locks(const state::ConsumerGroup& group, const TopicFacts& facts, Report& report);
+// Returns true for the group under whose name `bellwetherctl redrive` commits. Its lag is the letters that nobody has
+// asked to redrive.
+bool is_redrive_group(const state::ConsumerGroup& group, const state::ConsumerGroups& groups);
 
 // Returns the history's entry for the partition, brought up to date. Adds the newly lost jobs to `counter`.
 History::LostJobs lost_jobs_of(const state::ConsumerGroup& group, const state::CommittedOffset& start,
                                const state::TopicsView::Partition& partition, const History& history,
                                Time now, std::uint64_t* counter = nullptr);
 Problem problem_of_lost_jobs(const state::ConsumerGroup& group, const std::string& topic, std::uint64_t jobs);
+// Reports the recent jobs that a group has skipped, or has made dead letters of, in one topic.
+void check_failed_jobs(const state::ConsumerGroup& group, const std::string& topic, std::uint64_t skipped,
+                       std::uint64_t dead_letters, Report& report);
+
+History::QueueProgress progress_of(const state::ConsumerGroup& group, const History& history, Time now);
+// Returns true if the partition delivers nothing more until its oldest unfinished job ends.
+bool has_full_window(const state::ConsumerGroup& group, const state::CommittedOffset& start);
+// Returns how long a share group may store nothing, because a job runs, waits for its retry, or is delayed.
+std::chrono::milliseconds longest_quiet_of(const state::ConsumerGroup& group);
 
 // Completes the problem of a stalled share group that has workers. `is_dropped` says that none subscribes to the topic.
 void advise_workers(const state::ConsumerGroup& group, const state::CommittedOffset& start, bool is_dropped,

@@ -55,6 +55,7 @@ std::string silence_command(const Problem& problem) {
     case Kind::too_few_voters:
     case Kind::no_backup:
       return "bellwetherctl " + verb;
+    case Kind::failed_jobs:
     case Kind::open_access:
     case Kind::differing_flag:
     case Kind::retention_at_risk:

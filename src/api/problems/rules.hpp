@@ -25,7 +25,7 @@ constexpr std::chrono::minutes abandoned_after{15};
 // A consumer that begins at the end of a quiet partition has nothing to commit, and looks like one that is stuck at
 // the first message. So a partition without a commit gets this long, unless a message arrives.
 constexpr std::chrono::hours uncommitted_after{24};
-// A share group goes on by itself after losing jobs, so the loss stays a problem for this long.
+// A share group goes on by itself after jobs have failed or were lost, so that stays a problem for this long.
 constexpr std::chrono::hours lost_jobs_shown_for{1};
 constexpr std::uint64_t clock_skew_ms_max = 60'000;
 
@@ -46,11 +46,22 @@ struct History {
     Offset counted_end = 0;
     std::uint64_t messages = 0;
   };
-  struct LostJobs {
+  struct JobCount {
     std::uint64_t total = 0;
-    // These jobs were lost since the last pause of `lost_jobs_shown_for`.
+    // These jobs have been added since the last pause of `lost_jobs_shown_for`.
     std::uint64_t recent = 0;
     Time last = {};
+  };
+  // These are the three ways in which a job ends without being accepted.
+  struct LostJobs {
+    JobCount lost;
+    JobCount skipped;
+    JobCount dead_letters;
+  };
+  // A share group has made progress in some partition at this time.
+  struct QueueProgress {
+    std::size_t hash = 0;
+    Time at;
   };
   std::map<NodeId, Time> behind_since;
   // The keys are the subjects of Vitals::login_failures.
@@ -58,6 +69,7 @@ struct History {
   std::map<std::string, std::map<PartitionId, Standstill>> standstills;
   std::map<std::pair<std::string, PartitionId>, Loss> losses;
   std::map<std::pair<std::string, PartitionId>, LostJobs> lost_jobs;
+  std::map<std::string, QueueProgress> queue_progress;
   // The losses that share groups have stored before this member's first look are of unknown age, and are not reported.
   bool has_seen_groups = false;
   std::uint64_t lost_messages = 0;
@@ -80,6 +92,8 @@ struct TopicFacts {
   std::uint64_t wall_clock_ms = 0;
   // These topics have the config that allows dead letters.
   std::map<std::string, bellwether::TopicRules> dead_letter_topics = {};
+  // Only the leader has these counts, from service::GroupMembers::expiring_locks().
+  std::map<std::string, std::uint64_t> expiring_locks = {};
 };
 
 // These functions fill in `next`, from the facts and the history before them.

@@ -24,12 +24,20 @@ constexpr const char* dropped_topic_advice =
     "If the group no longer needs the topic, delete its offsets there, which loses the record of what it has "
     "read:";
 
-// A share group stores nothing while its jobs run, and a job may take as long as its lock lasts.
+// HTTP workers are no members, so a share group without any may be running jobs, too.
 milliseconds allowed_standstill(const state::ConsumerGroup& group, bool is_dropped) {
-  if (group.members() == 0 || is_dropped) return abandoned_after;
-  if (!group.is_share()) return stalled_after;
-  return stalled_after + milliseconds(ShareSettings(group.configs()).lock_ms);
+  const milliseconds with_workers =
+      stalled_after + (group.is_share() ? longest_quiet_of(group) : milliseconds(0));
+  return group.members() == 0 || is_dropped ? std::max<milliseconds>(abandoned_after, with_workers)
+                                            : with_workers;
 }
+
+struct TopicLosses {
+  const Partition* partition = nullptr;
+  std::uint64_t lost = 0;
+  std::uint64_t skipped = 0;
+  std::uint64_t dead_letters = 0;
+};
 
 // Tools leave thousands of groups behind, which would bury the other problems. So only the first few groups without
 // members count singly for each topic, and one problem stands for the rest.
@@ -103,7 +111,8 @@ class TopicRules {
                   bool is_dropped) const;
   Problem about(const state::OpenTransaction& open, const Partition& partition, const Report& report) const;
   std::optional<Problem> stall_of(const state::ConsumerGroup& group, const state::CommittedOffset& offset,
-                                  const Partition& partition, bool is_dropped, const Report& report) const;
+                                  const Partition& partition, bool is_dropped, Time progress_at,
+                                  const Report& report) const;
 
   // Assignments may name far more partitions than there can be committed offsets, so only so many are followed.
   mutable std::uint64_t uncommitted_left_ = state::GroupLimits().places_max;
@@ -188,12 +197,13 @@ void TopicRules::follow_loss(const state::ConsumerGroup& group, const state::Com
 }
 
 void TopicRules::follow(const state::ConsumerGroup& group, History& next) const {
+  if (group.is_share()) next.queue_progress[group.name()] = progress_of(group, history_, now_);
   for (const state::CommittedOffset& offset : positions_of(group, lags_.assigned_to(group))) {
     const Partition& partition = *find(offset.part);
     if (!group.is_share()) {
       follow_loss(group, offset, partition, next);
     } else if (const auto lost = lost_jobs_of(group, offset, partition, history_, now_, &next.lost_messages);
-               lost.total > 0) {
+               lost.lost.total + lost.skipped.total + lost.dead_letters.total > 0) {
       next.lost_jobs[{group.name(), offset.part}] = lost;
     }
     // Waiting for a transaction does not count, or the group would look stuck as soon as that has ended.
@@ -239,9 +249,9 @@ void TopicRules::advise(const state::ConsumerGroup& group, const state::Committe
   std::string flags = "--topic " + topic_of(partition);
   if (group.members() == 0) {
     stall.summary += " and no Kafka consumer";
-    stall.advice =
-        "Start or repair its consumers. If the whole group is unused, delete its offsets in all topics, "
-        "which loses the record of what it has read:";
+    stall.advice = std::string("Start or repair its ") + (group.is_share() ? "workers" : "consumers") +
+                   ". If the whole group is unused, delete its offsets in all topics, which loses the record "
+                   "of what it has read:";
     flags = "--remove";
   } else if (is_dropped) {
     stall.summary += ", and none of its consumers is assigned that topic";
@@ -259,9 +269,10 @@ void TopicRules::advise(const state::ConsumerGroup& group, const state::Committe
   stall.command = command_on("group", group.name(), flags);
 }
 
+// `progress_at` is when a share group has last made progress in any partition.
 std::optional<Problem> TopicRules::stall_of(const state::ConsumerGroup& group,
                                             const state::CommittedOffset& offset, const Partition& partition,
-                                            bool is_dropped, const Report& report) const {
+                                            bool is_dropped, Time progress_at, const Report& report) const {
   const std::uint64_t lag = state::lag_of(group, offset, partition);
   if (lag == 0) return std::nullopt;
   if (const state::OpenTransaction* holder = holder_of(group, offset)) {
@@ -273,7 +284,10 @@ std::optional<Problem> TopicRules::stall_of(const state::ConsumerGroup& group,
     return problem;
   }
   const History::Standstill standstill = standstill_of(group, partition);
-  const milliseconds age = time_between(standstill.since, now_);
+  // The partitions of a share group take turns, so a busy group leaves each of them alone for a while.
+  const bool awaits_turn =
+      group.is_share() && !is_dropped && progress_at > standstill.since && !has_full_window(group, offset);
+  const milliseconds age = time_between(awaits_turn ? progress_at : standstill.since, now_);
   const milliseconds allowed = allowed_standstill(group, is_dropped);
   if (!report.has_lasted(age, standstill.is_quiet ? uncommitted_after : allowed)) return std::nullopt;
   Problem stall{.kind = Kind::stalled_group,
@@ -333,19 +347,27 @@ void TopicRules::check_waiting(const state::ConsumerGroup& group, Report& report
 // A group has at most one problem of each kind for each topic. The longest stall counts, because a silence may allow the shorter ones.
 void TopicRules::check(const state::ConsumerGroup& group, IdleLosses& idle, Report& report) const {
   group.is_share() ? check_dead_letters(group, facts_, report) : check_waiting(group, report);
+  check_expiring_locks(group, facts_, report);
   const std::set<std::size_t> assigned = lags_.assigned_to(group);
+  const Time progress_at = group.is_share() ? progress_of(group, history_, now_).at : Time();
+  const bool may_stall = !is_redrive_group(group, facts_.groups);
   std::map<std::size_t, Problem> stalls;
-  std::map<std::size_t, std::pair<const Partition*, std::uint64_t>> losses;
+  std::map<std::size_t, TopicLosses> losses;
   for (const state::CommittedOffset& offset : positions_of(group, assigned)) {
     const Partition& partition = *find(offset.part);
     const bool is_dropped = !assigned.empty() && !assigned.contains(partition.topic);
     const std::uint64_t deleted = state::deleted_unfinished(group, offset, partition);
-    const std::uint64_t recent =
-        group.is_share() ? lost_jobs_of(group, offset, partition, history_, now_).recent : 0;
-    if (const std::uint64_t lost = std::max(deleted, recent))
-      losses.try_emplace(partition.topic, &partition, 0).first->second.second += lost;
-    if (deleted > 0) continue;
-    if (auto stall = stall_of(group, offset, partition, is_dropped, report)) {
+    const auto jobs =
+        group.is_share() ? lost_jobs_of(group, offset, partition, history_, now_) : History::LostJobs();
+    const std::uint64_t lost = group.is_share() ? jobs.lost.recent : deleted;
+    if (lost + jobs.skipped.recent + jobs.dead_letters.recent > 0) {
+      TopicLosses& sum = losses.try_emplace(partition.topic, TopicLosses{&partition}).first->second;
+      sum.lost += lost;
+      sum.skipped += jobs.skipped.recent;
+      sum.dead_letters += jobs.dead_letters.recent;
+    }
+    if ((deleted > 0 && lost > 0) || !may_stall) continue;
+    if (auto stall = stall_of(group, offset, partition, is_dropped, progress_at, report)) {
       if (!stalls.contains(partition.topic) || stall->age > stalls.at(partition.topic).age)
         stalls[partition.topic] = *std::move(stall);
     }
@@ -357,8 +379,10 @@ void TopicRules::check(const state::ConsumerGroup& group, IdleLosses& idle, Repo
     report.add(std::move(stall));
   }
   for (const auto& [index, loss] : losses) {
+    check_failed_jobs(group, topic_of(*loss.partition), loss.skipped, loss.dead_letters, report);
+    if (loss.lost == 0) continue;
     Problem problem =
-        loss_of(group, *loss.first, loss.second, !assigned.empty() && !assigned.contains(index));
+        loss_of(group, *loss.partition, loss.lost, !assigned.empty() && !assigned.contains(index));
     problem.is_idle = group.members() == 0;
     problem.group_change_number = group.change_number();
     problem.is_idle ? idle.add(std::move(problem), report) : report.add(std::move(problem));

@@ -11,6 +11,7 @@ namespace bellwether::node {
 void ServiceReception::hand_over_to(service::Service& member) {
   member_ = &member;
   member.offer_group_members(group_members());
+  member.offer_job_queues(job_queues());
   for (const auto& waiting : std::exchange(waiting_, {})) {
     if (const auto joined = waiting.lock()) (*joined)();
   }
@@ -49,6 +50,11 @@ void ServiceReception::learn_revoked(OnAnswered done) {
 void ServiceReception::move_leader(NodeId member, OnAnswered done) {
   if (member_ == nullptr) return done(service::not_joined_yet());
   member_->move_leader(member, service::own_work, std::move(done));
+}
+
+Subscription ServiceReception::call_jobs(JobsRequest request, service::OnReply<JobsAnswer> done) {
+  if (member_ == nullptr) return Service::call_jobs(std::move(request), std::move(done));
+  return member_->call_jobs(std::move(request), service::own_work, std::move(done));
 }
 
 Subscription ServiceReception::when_member(std::function<void()> joined) {

@@ -77,6 +77,8 @@ class ServiceReception : public service::Service {
   std::string mapped_address(const std::string& ip) const override { return addresses_.mapped_address(ip); }
 
  private:
+  Subscription call_jobs(JobsRequest request, service::OnReply<JobsAnswer> done) override;
+
   Metrics& metrics_;
   const std::vector<std::string> own_names_;
   const std::string datacenter_;

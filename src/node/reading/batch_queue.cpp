@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/little_endian.hpp"
+#include "records/message_forms.hpp"
 
 namespace bellwether::node {
 namespace {
@@ -141,7 +142,8 @@ std::uint32_t BatchQueue::add_plain(Piece& piece) {
 }
 
 std::uint32_t BatchQueue::add_unpacked(Piece& piece, MessageForms forms) {
-  const auto append = forms == MessageForms::values ? append_message_value : append_detailed_message;
+  const auto append =
+      forms == MessageForms::values ? records::append_message_value : records::append_detailed_message;
   Item& item = items_.front();
   if (!unpacked_) unpacked_ = std::make_shared<const records::Unpacked>(item.batch.bytes, item.batch.count);
   const std::uint32_t first = unpacked_->position_of(item.next);

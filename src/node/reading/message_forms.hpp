@@ -1,12 +1,5 @@
-// node/reading/message_forms.hpp: writes a message of a record batch into the body of a packet, either as its
-// value alone or in the detailed form, which has its key and headers, too (LG4, KA5).
-// Threads: no state; any thread.
+// node/reading/message_forms.hpp: says in which of the forms of records/message_forms.hpp a client gets its messages.
 #pragma once
-
-#include <cstdint>
-#include <string>
-
-#include "records/unpacked.hpp"
 
 namespace bellwether::node {
 
@@ -19,10 +12,5 @@ enum class MessageForms {
   // All messages are plain, so a record batch gives only its values.
   values,
 };
-
-// These functions append the message at `position` to `body`. A message that would not fit into a packet is
-// replaced by a sentence that says so.
-void append_detailed_message(std::string& body, const records::Unpacked& batch, std::uint32_t position);
-void append_message_value(std::string& body, const records::Unpacked& batch, std::uint32_t position);
 
 }  // namespace bellwether::node

@@ -23,10 +23,17 @@ void StoreRelay::run(const command::Command& command, service::StoreService::OnO
   call.memory = memory_.try_acquire(call.command.size());
   if (!call.memory)
     return done(tl::unexpected(explain({ErrorCode::busy, nobody, {}, {}}, engine_.replica())));
-  call.done = std::move(done);
-  call.trace = trace;
   const std::uint32_t level = engine_.replica().decided_state().level();
   const auto bytes = std::as_bytes(std::span(call.command));
+  if (level < state::jobs_level && command::has_one_for_jobs(bytes)) {
+    // A leader of an older release would store these configs, and ignore them.
+    auto refused =
+        refuse_level(engine_.replica(), state::jobs_level, "apply a back-off, a worker limit or a delay");
+    if (refused) return done(tl::unexpected(*std::move(refused)));
+    call.new_feature = "back-off, worker limits or delays";
+  }
+  call.done = std::move(done);
+  call.trace = trace;
   if (level < state::logs_level && command::has_one_for_readers(bytes)) call.new_feature = "readers";
   if (level < state::login_revocations_level && command::has_one_for_logins(bytes))
     call.new_feature = "logins";

@@ -11,7 +11,8 @@ const countIfKnown = (jobs) => (jobs === null ? "–" : count(jobs));
 export const jobColumns = ["Waiting", "Running", "Failed"].map((title) => numberColumn(title, ({ jobs }) => jobs[title.toLowerCase()], countIfKnown));
 
 export const jobFacts = ({ jobs, members }) => ({
-  Waiting: count(jobs.waiting), Running: countIfKnown(jobs.running), Failed: count(jobs.failed), "Dead letters": count(jobs.dead_letters), Workers: count(members),
+  Waiting: count(jobs.waiting), "Of these, to retry": count(jobs.retrying ?? 0),
+  Running: countIfKnown(jobs.running), Failed: count(jobs.failed), "Dead letters": count(jobs.dead_letters), Workers: count(members),
 });
 
 export const jobNotes = ({ running, skipped, lost }) => [

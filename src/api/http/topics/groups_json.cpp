@@ -66,6 +66,7 @@ class GroupsJson::Writer {
 
   void add_jobs(const state::ShareJobs& jobs) {
     out.open_object("jobs").number("waiting", jobs.waiting);
+    if (jobs.retrying > 0) out.number("retrying", jobs.retrying);
     out.raw("running", text_.locks_ ? std::to_string(jobs.running) : "null").number("failed", jobs.failed());
     out.number("dead_letters", jobs.dead_letters).number("skipped", jobs.skipped).number("lost", jobs.lost);
     out.close_object();

@@ -118,6 +118,8 @@ class CoordinatedGroup {
   virtual std::size_t bytes() const = 0;
   // Returns the rest of each session, by member id.
   virtual std::map<std::string, std::uint64_t> sessions_left_ms() const = 0;
+  // See ShareQueue::expiring_locks().
+  virtual std::uint64_t expiring_locks() const { return 0; }
 };
 
 }  // namespace bellwether::kafka

@@ -153,12 +153,21 @@ CoordinatorRuntime::Decode CoordinatorRuntime::members_of(const state::ConsumerG
 
 state::TopicsView::AssignedTopics CoordinatorRuntime::assigned_topics() const { return assignment_of; }
 
-std::optional<std::map<PartitionId, std::uint32_t>> CoordinatorRuntime::locked_records(
+std::optional<std::map<PartitionId, state::LockCount>> CoordinatorRuntime::locked_records(
     std::string_view group) const {
   if (!coordinator_) return std::nullopt;
   const auto* loaded = dynamic_cast<const ShareGroup*>(coordinator_->find_loaded(group));
   return loaded != nullptr && loaded->is_open() ? loaded->queue().locked_records()
-                                                : std::map<PartitionId, std::uint32_t>();
+                                                : std::map<PartitionId, state::LockCount>();
+}
+
+std::map<std::string, std::uint64_t> CoordinatorRuntime::expiring_locks() const {
+  std::map<std::string, std::uint64_t> counts;
+  if (!coordinator_) return counts;
+  coordinator_->visit([&counts](const std::string& id, const CoordinatedGroup& group, std::string_view) {
+    if (const std::uint64_t count = group.expiring_locks(); count > 0) counts.emplace(id, count);
+  });
+  return counts;
 }
 
 TopicTablePtr CoordinatorRuntime::topics() const {

@@ -42,7 +42,9 @@ class CoordinatorRuntime : public service::GroupMembers,
 
   Decode members_of(const state::ConsumerGroup& group) const override;
   state::TopicsView::AssignedTopics assigned_topics() const override;
-  std::optional<std::map<PartitionId, std::uint32_t>> locked_records(std::string_view group) const override;
+  std::optional<std::map<PartitionId, state::LockCount>> locked_records(
+      std::string_view group) const override;
+  std::map<std::string, std::uint64_t> expiring_locks() const override;
   TopicTablePtr topics() const;
   state::ConsumerGroups group_store() const;
 

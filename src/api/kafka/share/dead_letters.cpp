@@ -39,15 +39,21 @@ class LetterWriter {
       const std::string attempts = std::to_string(failed.attempts);
       records::Message letter = original_at(failed.offset);
       letter.time_ms = now_ms_;
-      letter.headers = {{"__dlq.errors.topic", topic_},
-                        {"__dlq.errors.partition", partition_},
-                        {"__dlq.errors.offset", offset},
-                        {"__dlq.errors.group", order_.group_id},
-                        {"__dlq.errors.delivery.count", attempts},
-                        {"__dlq.errors.message", failed.state == FailedRecord::State::rejected
-                                                     ? "Offset rejected by client."
-                                                     : "Offset delivery count exceeded the threshold."}};
-      if (size_alone(letter) > bytes_max) letter.key = letter.value = std::nullopt;
+      const std::vector<records::Header> errors = {
+          {"__dlq.errors.topic", topic_},
+          {"__dlq.errors.partition", partition_},
+          {"__dlq.errors.offset", offset},
+          {"__dlq.errors.group", order_.group_id},
+          {"__dlq.errors.delivery.count", attempts},
+          {"__dlq.errors.message", failed.state == FailedRecord::State::rejected
+                                       ? "Offset rejected by client."
+                                       : "Offset delivery count exceeded the threshold."}};
+      std::erase_if(letter.headers, [&errors](const records::Header& header) {
+        return std::ranges::count(errors, header.name, &records::Header::name) > 0;
+      });
+      letter.headers.insert(letter.headers.end(), errors.begin(), errors.end());
+      if (letter.headers.size() > records::headers_max || size_alone(letter) > bytes_max)
+        letter = {.headers = errors, .time_ms = now_ms_};
       const std::size_t size = size_alone(letter);
       if (rules_.judge({size, !letter.key, now_ms_, now_ms_}, now_ms_) != 0) {
         if (batch.count() > 0) break;
@@ -80,17 +86,10 @@ class LetterWriter {
     if (batch == originals_.end() || offset < batch->offset) return {};
     if (!unpacked_ || unpacked_offset_ != batch->offset) {
       unpacked_offset_ = batch->offset;
-      unpacked_.emplace(
-          batch->is_record_batch
-              ? batch->bytes
-              : records::batch_of_plain({batch->bytes.span(), batch->offset, batch->time_ms}).bytes,
-          batch->count);
+      unpacked_.emplace(records::as_record_batch(*batch), batch->count);
     }
-    const auto delta = static_cast<std::uint32_t>(offset - batch->offset);
-    const std::uint32_t at = unpacked_->position_of(delta);
-    if (!unpacked_->is_readable() || at >= unpacked_->count() || unpacked_->offset_delta(at) != delta)
-      return {};
-    return {unpacked_->key(at), unpacked_->value(at)};
+    const auto position = unpacked_->find(static_cast<std::uint32_t>(offset - batch->offset));
+    return position && unpacked_->is_readable() ? unpacked_->message(*position) : records::Message();
   }
 
   LetterOrder order_;

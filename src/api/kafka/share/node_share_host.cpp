@@ -12,6 +12,7 @@ class NodeShareHost final : public ShareHost {
       : runtime_(runtime), service_(service), executor_(std::move(executor)) {}
 
   state::ConsumerGroups stored_groups() const override { return runtime_.group_store(); }
+  std::uint64_t now_ms() const override { return service_.logs()->now_ms(); }
 
   std::optional<service::PartitionBounds> bounds(PartitionId partition) const override {
     return service_.logs()->span(partition, service::own_work);

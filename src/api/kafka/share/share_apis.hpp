@@ -3,6 +3,7 @@
 #pragma once
 
 #include "api/kafka/groups/group_apis.hpp"
+#include "service/job_queues.hpp"
 
 namespace bellwether::kafka {
 
@@ -13,5 +14,9 @@ void add_share_fetch(ApiTable& apis, const RuntimePtr& runtime, const asio::any_
 void add_share_describe(ApiTable& apis, const RuntimePtr& runtime);
 // Adds AlterShareGroupOffsets and DeleteShareGroupOffsets.
 void add_share_resets(ApiTable& apis, const RuntimePtr& runtime);
+
+// Returns the handler of the calls of HTTP workers.
+std::shared_ptr<service::JobQueues> make_job_queues(service::Service& service, const RuntimePtr& runtime,
+                                                    const asio::any_io_executor& executor);
 
 }  // namespace bellwether::kafka

@@ -1,15 +1,11 @@
 // Handles ShareFetch and ShareAcknowledge (QU6, QU7, QU9, QU10).
-//
-//   acknowledge ──▶ store or confirm ──▶ wait for a claim ──▶ read ──▶ lock ──▶ respond
-//                                               ▲── too few bytes, or no record ─┘
 #include <algorithm>
 #include <asio/post.hpp>
 
-#include "api/kafka/fetch/delayed_fetches.hpp"
 #include "api/kafka/fetch/fetch_reads.hpp"
 #include "api/kafka/fetch/fetch_records.hpp"
 #include "api/kafka/share/share_apis.hpp"
-#include "api/kafka/share/share_group.hpp"
+#include "api/kafka/share/share_call.hpp"
 
 namespace bellwether::kafka {
 
@@ -26,13 +22,8 @@ struct ShareWorker {
 
 namespace {
 
-// A fetch that lacks `min_bytes` reads again after this time. Each append would otherwise wake all such fetches.
-constexpr std::chrono::milliseconds more_bytes_interval{50};
-
 // All share requests of a node have this state in common.
-struct AllShareFetches {
-  RuntimePtr runtime;
-  std::shared_ptr<DelayedFetches> delayed;
+struct AllShareFetches : ShareCallShared {
   PlainBatches plain_batches = {};
 };
 
@@ -77,10 +68,14 @@ class SharePartitionFinder {
   bool may_read_ = false;
 };
 
-class ShareFetch final : public DelayedFetch, public std::enable_shared_from_this<ShareFetch> {
+class ShareFetch final : public ShareCall {
  public:
   ShareFetch(ContextPtr context, ShareRequest request, AllShareFetches& all)
-      : context_(std::move(context)), request_(std::move(request)), all_(all) {}
+      : ShareCall(all, *context->service().logs(), std::string(request.group_id),
+                  std::chrono::milliseconds(request.max_wait_ms)),
+        context_(std::move(context)),
+        request_(std::move(request)),
+        all_(all) {}
 
   void start() {
     if (service::refuse(context_->grant(), access::Right::read))
@@ -91,23 +86,10 @@ class ShareFetch final : public DelayedFetch, public std::enable_shared_from_thi
     if (opens() && !request_.is_fetch) return refuse(Code::invalid_share_session_epoch);
     if (opens() && request_.has_acknowledgements()) return refuse(Code::invalid_request);
     if (context_->grant()) request_.client_name = context_->grant()->name();
-    all_.runtime->run(std::bind_front(&ShareFetch::at_coordinator, shared_from_this()));
+    all_.runtime->run(kept(std::bind_front(&ShareFetch::at_coordinator, this)));
   }
-
-  void wake() override {
-    if (!position_) return;
-    step_.begin();
-    wake_at(deadline_);
-    if (std::exchange(awaits_bytes_, false)) return ask_for_claim();
-    if (is_due_ && waiter_ != 0) in_group([this](ShareGroup& group) { group.queue().end_wait(waiter_); });
-  }
-  std::size_t cost() const override { return partitions_per_wake; }
-  bool has_leader_changed() const override { return !topics_.leadership().is_here(); }
 
  private:
-  using Claim = ShareQueue::Claim;
-  static constexpr std::size_t partitions_per_wake = 32;
-
   bool opens() const { return request_.share_session_epoch == ShareRequest::opening_epoch; }
 
   // ---- the session and the acknowledgements
@@ -122,7 +104,7 @@ class ShareFetch final : public DelayedFetch, public std::enable_shared_from_thi
     if (opens() && context_->is_gone()) return;
     const auto absent = opens() ? Coordinator::IfAbsent::load : Coordinator::IfAbsent::fail;
     if (coordinator->with_share_group(group_store, request_.group_id, absent,
-                                      [this](ShareGroup& group) { enter(group); }))
+                                      [this](ShareGroup& group) { enter_session(group); }))
       return;
     if (!opens()) return refuse(Code::share_session_not_found);
     SharePartitionFinder find(*context_, nullptr);
@@ -141,11 +123,10 @@ class ShareFetch final : public DelayedFetch, public std::enable_shared_from_thi
            worker_.sessions.contains(session_key());
   }
 
-  void enter(ShareGroup& group) {
+  void enter_session(ShareGroup& group) {
     if (!group.is_open()) {
-      return group.when_open([self = shared_from_this()](bool is_open) {
-        is_open ? self->start() : self->fail(Code::not_leader_or_follower);
-      });
+      return group.when_open(
+          kept([this](bool is_open) { is_open ? start() : fail(Code::not_leader_or_follower); }));
     }
     if (opens() && !has_room_for_session()) return refuse(Code::share_session_limit_reached);
     Client& client = context_->client();
@@ -156,9 +137,8 @@ class ShareFetch final : public DelayedFetch, public std::enable_shared_from_thi
       worker_.unacknowledged = 0;
       client.on_closed = std::bind_front(&close_share_sessions, all_.runtime);
     }
-    group_ = group.identity();
+    enter(group, (*session)->owner);
     session_ = (*session)->lifetime.watch();
-    owner_ = (*session)->owner;
     if (request_.is_renew_ack) keep_connection(group);
     lock_ms_ = group.settings().lock_ms;
 
@@ -172,11 +152,7 @@ class ShareFetch final : public DelayedFetch, public std::enable_shared_from_thi
       choose_partitions(queue);
     }
     if (request_.share_session_epoch == ShareRequest::closing_epoch) group.close_session(request_.member_id);
-    const bool writes = queue.changes() != changes_before;
-    auto then = std::bind_front(&ShareFetch::on_stored, shared_from_this(), writes);
-    // Even an acknowledgement that changes nothing waits, since it may rely on a start that is not stored yet.
-    if (writes || request_.has_acknowledgements()) return queue.when_stored(std::move(then));
-    asio::post(context_->executor(), std::bind_front(std::move(then), Code::none));
+    confirm(queue, changes_before, request_.has_acknowledgements());
   }
 
   void acknowledge(ShareGroup& group) {
@@ -205,20 +181,7 @@ class ShareFetch final : public DelayedFetch, public std::enable_shared_from_thi
     std::inplace_merge(wanted_.begin(), wanted_.begin() + sorted, wanted_.end());
   }
 
-  // A deposed leader would hand out finished records (QU6). The request's own write confirms this one, because a
-  // successor raises the generation before it delivers anything.
-  void on_stored(bool has_written, Code code) {
-    step_.begin();
-    if (code != Code::none) return fail(code);
-    if (has_written) return on_confirmed();
-    topics_.confirm([self = shared_from_this()](const auto& reply) {
-      self->step_.begin();
-      if (!reply) return self->fail(Code::not_leader_or_follower);
-      self->in_group([](ShareGroup&) {}, [self] { self->on_confirmed(); });
-    });
-  }
-
-  void on_confirmed() {
+  void on_confirmed() override {
     is_acknowledged_ = true;
     if (chosen_ < named_.size()) {
       return asio::post(context_->executor(), step_.bind([this, self = shared_from_this()] {
@@ -226,123 +189,68 @@ class ShareFetch final : public DelayedFetch, public std::enable_shared_from_thi
       }));
     }
     if (wanted_.empty()) return respond({});
-    wake_at(deadline_);
     context_->on_interrupt([weak = weak_from_this()] {
       if (const auto self = weak.lock()) self->wake();
     });
-    ask_for_claim();
+    fetch();
   }
 
-  // Has wake() called at this time, unless the response is due already.
-  void wake_at(FetchClock::time_point time) {
-    if (position_) all_.delayed->remove(*position_);
-    position_.reset();
-    is_due_ = is_due_ || context_->is_interrupted() || has_leader_changed() || FetchClock::now() >= deadline_;
-    if (!is_due_) position_ = all_.delayed->add(std::min(time, deadline_), shared_from_this(), topics_);
-  }
-
-  // franz-go fetches ahead, and sends no acknowledgement until that fetch returns. A full window would stay full for the
-  // whole wait. So a worker with locks waits only as long as it has had them, which doubles with each fetch.
+  // franz-go fetches ahead, and sends no acknowledgement until that fetch returns. A full window, or a worker at its
+  // limit, would stay so for the whole wait. So a worker with locks waits only as long as it has had them, which doubles with each fetch.
   void shorten_wait(const ShareQueue& queue) {
-    if (worker_.unacknowledged == 0 || !queue.has_full_window()) return;
+    if (worker_.unacknowledged == 0 || !queue.awaits_acknowledgements(owner_)) return;
     const auto now = FetchClock::now();
-    deadline_ = std::min(deadline_, now + (now - worker_.delivered_at));
+    wait_at_most_until(now + (now - worker_.delivered_at));
   }
 
   // ---- the records
 
-  // Calls `step` within the coordinator, and `then` after it. If the group was dropped, the request fails instead.
-  void in_group(std::function<void(ShareGroup&)> step, std::function<void()> then = {}) {
-    all_.runtime->run([self = shared_from_this(), step = std::move(step), then = std::move(then)](
-                          Coordinator* coordinator, const state::ConsumerGroups& group_store) {
-      bool is_same = false;
-      const auto use = [&](ShareGroup& group) {
-        is_same = group.identity() == self->group_;
-        if (is_same) step(group);
-      };
-      if (coordinator != nullptr)
-        coordinator->with_share_group(group_store, self->request_.group_id, Coordinator::IfAbsent::fail, use);
-      if (!is_same) return self->fail(Code::not_leader_or_follower);
-      if (then) then();
-    });
+  bool is_abandoned() const override { return has_responded_ || context_->is_gone() || session_.expired(); }
+  FetchClock::time_point next_wake() const override {
+    return context_->is_interrupted() ? FetchClock::time_point::min() : FetchClock::time_point::max();
   }
-
-  bool is_abandoned() const { return has_responded_ || context_->is_gone() || session_.expired(); }
-  std::uint32_t records_max() const {
+  std::uint32_t records_max() const override {
     return std::min(static_cast<std::uint32_t>(request_.max_records), limits::share_fetch_records_max);
   }
 
-  void ask_for_claim() {
-    if (is_abandoned()) return respond({});
-    in_group([this](ShareGroup& group) {
-      waiter_ = group.queue().wait(
-          {wanted_, records_max(), !is_due_, std::bind_front(&ShareFetch::read, shared_from_this())});
-    });
-  }
-
-  void read(tl::expected<Claim, Code> claim) {
-    step_.begin();
-    waiter_ = 0;
-    if (!claim) return fail(claim.error());
-    if (claim->empty()) return respond_without_records();
-    claim_ = *std::move(claim);
+  void read(const Claim& claim, service::TopicService::OnRead done) override {
     if (!worker_.waits_since) worker_.waits_since = FetchClock::now();
     const service::ReadLimits bounds{
         .bytes_max = std::min({static_cast<std::size_t>(std::max(request_.max_bytes, 1)),
                                limits::share_fetch_bytes_max, 2 * context_->output_share() + 1}),
         .wait_until = FetchClock::now() + limits::fetch_memory_timeout,
         .waits_since = worker_.waits_since};
-    topics_.read(claim_, bounds, context_->grant(),
-                 std::bind_front(&ShareFetch::on_read, shared_from_this()));
+    topics_.read(claim, bounds, context_->grant(), std::move(done));
   }
 
-  void on_read(service::Reply<service::ReadResult> reply) {
-    step_.begin();
-    const auto give_back = [this](ShareGroup& group) { group.queue().give_back(claim_); };
-    if (!reply) return in_group(give_back, [this] { fail(Code::not_leader_or_follower); });
-    if (!reply->batches.empty()) worker_.waits_since.reset();
-    if (lacks_bytes(*reply)) return in_group(give_back, [this] { wait_for_bytes(); });
-    const auto result = std::make_shared<service::ReadResult>(*std::move(reply));
-    in_group([this, result](ShareGroup& group) { lock(group, *result); },
-             [this, result] {
-               result->batches.empty() && !is_due_ ? ask_for_claim() : respond(std::move(*result));
-             });
-  }
-
-  bool lacks_bytes(const service::ReadResult& result) const {
-    const auto is_at_end = [this](const service::PartitionResult& partition) {
+  bool wants_more_bytes(const Claim& claim, const service::ReadResult& result) override {
+    if (!result.batches.empty()) worker_.waits_since.reset();
+    const auto is_at_end = [&claim](const service::PartitionResult& partition) {
       return partition.error == service::ReadError::none &&
-             partition.next >= partition.bounds.end(claim_.front().isolation);
+             partition.next >= partition.bounds.end(claim.front().isolation);
     };
     const std::size_t bytes = bytes_read(result);
     if (is_due_ || bytes == 0 || std::cmp_greater_equal(bytes, request_.min_bytes)) return false;
     // A claim that has reached one of its limits would not grow by waiting.
     Offset records = 0;
-    for (std::size_t at = 0; at < claim_.size(); ++at)
-      records += result.partitions[at].next - claim_[at].offset;
-    return records < records_max() && claim_.size() < ShareQueue::claimed_partitions_max &&
+    for (std::size_t at = 0; at < claim.size(); ++at)
+      records += result.partitions[at].next - claim[at].offset;
+    return records < records_max() && claim.size() < ShareQueue::claimed_partitions_max &&
            std::ranges::all_of(result.partitions, is_at_end);
   }
 
-  // The fetch holds neither records nor a claim while it waits.
-  void wait_for_bytes() {
-    wake_at(FetchClock::now() + more_bytes_interval);
-    awaits_bytes_ = !is_due_;
-    if (is_due_) ask_for_claim();
-  }
-
-  void lock(ShareGroup& group, service::ReadResult& result) {
+  void lock(ShareGroup& group, const Claim& claim, service::ReadResult& result) override {
     const Delivery delivery{group.lock_for(owner_), is_abandoned() ? 0 : records_max(),
                             request_.share_acquire_mode == 0};
-    for (auto& [id, acquired] : group.queue().deliver(claim_, result, delivery)) {
+    for (auto& [id, acquired] : group.queue().deliver(claim, result, delivery)) {
       for (const AcquiredRecords& range : acquired)
         worker_.unacknowledged += static_cast<Offset>(range.last_offset - range.first_offset) + 1;
       data_of(id).acquired = std::move(acquired);
     }
-    if (!result.batches.empty()) keep_connection(group);
-    for (std::size_t at = 0; at < claim_.size(); ++at) {
+    result.batches.empty() ? shorten_wait(group.queue()) : keep_connection(group);
+    for (std::size_t at = 0; at < claim.size(); ++at) {
       if (result.partitions[at].error != service::ReadError::unreadable) continue;
-      SharePartitionData& data = data_of(claim_[at].partition);
+      SharePartitionData& data = data_of(claim[at].partition);
       if (data.acquired.empty()) data.fetch_error = Code::kafka_storage_error;
       is_due_ = true;
     }
@@ -365,7 +273,7 @@ class ShareFetch final : public DelayedFetch, public std::enable_shared_from_thi
 
   void refuse(Code code) { context_->respond(ShareResponse{request_.is_fetch, code}); }
 
-  void fail(Code code) {
+  void fail(Code code) override {
     for (const PartitionId id : wanted_) data_of(id);
     for (auto& [name, data] : request_.partitions) {
       if (data.fetch_error == Code::none) data.fetch_error = code;
@@ -375,7 +283,7 @@ class ShareFetch final : public DelayedFetch, public std::enable_shared_from_thi
     respond({});
   }
 
-  void respond_without_records() {
+  void respond_without_records() override {
     const state::Topics& topics = topics_.logs();
     if (topics.partition_changes() == table_->version()) return respond({});
     for (const PartitionId id : wanted_) {
@@ -384,10 +292,9 @@ class ShareFetch final : public DelayedFetch, public std::enable_shared_from_thi
     respond({});
   }
 
-  void respond(service::ReadResult result) {
+  void respond(service::ReadResult result) override {
     if (std::exchange(has_responded_, true)) return;
-    if (position_) all_.delayed->remove(*position_);
-    position_.reset();
+    stop_waiting();
     // The builder gets no limits, because each locked record has to be in the response.
     RecordsBuilder builder(first_version_with_batches, INT32_MAX);
     for (StoredBatch& batch : result.batches) {
@@ -415,36 +322,23 @@ class ShareFetch final : public DelayedFetch, public std::enable_shared_from_thi
   ShareRequest request_;
   AllShareFetches& all_;
   ShareWorker& worker_ = *context_->client().worker;
-  service::TopicService& topics_ = *context_->service().logs();
-  const StepName step_ = StepName::current();
-  FetchClock::time_point deadline_ = FetchClock::now() + std::chrono::milliseconds(request_.max_wait_ms);
 
-  std::shared_ptr<void> group_;
   std::weak_ptr<void> session_;
-  LockOwner owner_ = LockOwner::none;
   std::int32_t lock_ms_ = 0;
   TopicTablePtr table_;
   // choose_partitions() has taken the first `chosen_` of the session's partitions.
   std::vector<NamedPartition> named_;
   std::size_t chosen_ = 0;
-  // The session's partitions that have no error are listed here, sorted.
-  std::vector<PartitionId> wanted_;
-  Claim claim_;
 
   bool is_acknowledged_ = false;
-  bool is_due_ = false;
   bool has_responded_ = false;
-  std::optional<DelayedFetches::Queue::iterator> position_;
-  // The first is set while the fetch waits for a claim, and the second while it waits for `min_bytes`.
-  std::uint64_t waiter_ = 0;
-  bool awaits_bytes_ = false;
 };
 
 }  // namespace
 
 void add_share_fetch(ApiTable& apis, const RuntimePtr& runtime, const asio::any_io_executor& executor) {
-  const auto all =
-      std::make_shared<AllShareFetches>(AllShareFetches{runtime, std::make_shared<DelayedFetches>(executor)});
+  const auto all = std::make_shared<AllShareFetches>(
+      AllShareFetches{{runtime, std::make_shared<DelayedFetches>(executor), executor}});
   const auto handle = [all](const ContextPtr& context, ShareRequest request) {
     if (!context->client().worker) context->client().worker = std::make_shared<ShareWorker>();
     const Cost cost{

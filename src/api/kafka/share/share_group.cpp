@@ -93,7 +93,7 @@ void ShareGroup::on_stored() {
   members_.on_stored();
   if (queue_) return;
   queue_ = std::make_unique<ShareQueue>(environment_, settings_, stored_group());
-  kept_until_ = environment_.deadline_in(0);
+  kept_until_ = std::max(kept_until_, environment_.deadline_in(0));
   for (auto& done : std::exchange(after_open_, {})) environment_.defer(std::move(done), true);
 }
 

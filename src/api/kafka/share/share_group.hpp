@@ -1,5 +1,5 @@
 // api/kafka/share/share_group.hpp: one share group (KIP-932), as a state machine without I/O. It puts the writes of its
-// members and its queue in one order (QU10). docs/internals/share-groups.md has the rules, QU1 to QU11.
+// members and its queue in one order (QU10). docs/internals/share-groups.md has the rules, QU1 to QU16.
 // Threads: none, no lock.
 #pragma once
 
@@ -28,6 +28,10 @@ class ShareGroup final : public CoordinatedGroup {
   void heartbeat(const ShareHeartbeatRequest& request, ShareMembers::Respond respond) {
     members_.heartbeat(request, *queue_, std::move(respond));
   }
+  void add_topic(const std::string& name, const std::map<PartitionId, Offset>& starts_by_time,
+                 ShareMembers::Respond respond) {
+    members_.add_topic(name, starts_by_time, *queue_, std::move(respond));
+  }
   ShareSessions& sessions() { return sessions_; }
   ShareQueue& queue() { return *queue_; }
   const ShareQueue& queue() const { return *queue_; }
@@ -38,6 +42,8 @@ class ShareGroup final : public CoordinatedGroup {
 
   // Calls `done` with false if the group is dropped instead.
   void when_open(std::function<void(bool)> done) { after_open_.push_back(std::move(done)); }
+  // HTTP workers are no members, and loading the group again for each of their calls would cost a write (QU15).
+  void keep_for_http_workers() { kept_until_ = environment_.deadline_in(kept_after_call_ms); }
   void follow_configs(std::string_view configs);
   const ShareSettings& settings() const { return settings_; }
   // A request that continues in a later step makes sure by this value that its group was not loaded again.
@@ -66,8 +72,10 @@ class ShareGroup final : public CoordinatedGroup {
   std::map<std::string, std::uint64_t> sessions_left_ms() const override {
     return members_.sessions_left_ms();
   }
+  std::uint64_t expiring_locks() const override { return queue_ ? queue_->expiring_locks() : 0; }
 
  private:
+  static constexpr std::int32_t kept_after_call_ms = 60'000;
   enum class Writing : std::uint8_t { nothing, members, starts, windows };
 
   // Resets store odd generations (state::ConsumerGroup::void_locks).

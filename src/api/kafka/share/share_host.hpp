@@ -35,6 +35,8 @@ class ShareHost {
   virtual ~ShareHost() = default;
 
   virtual state::ConsumerGroups stored_groups() const = 0;
+  // Returns the time by which appends are dated.
+  virtual std::uint64_t now_ms() const = 0;
   // Returns nullopt if the partition's topic was deleted.
   virtual std::optional<service::PartitionBounds> bounds(PartitionId partition) const = 0;
   // Returns how many of the deleted offsets [first, end) had a record.

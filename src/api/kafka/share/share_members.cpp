@@ -53,7 +53,7 @@ std::size_t ShareMembers::prepare(const ShareHeartbeatRequest& request, const Sh
   for (std::size_t cost = 0; first < names.size() && cost < partitions_max; ++first) {
     const TopicTable::Topic* topic = table->find(names[first]);
     cost += partitions_per_name + (topic == nullptr ? 0 : topic->partitions.size());
-    start_topic(std::string(names[first]), request, queue);
+    start_topic(std::string(names[first]), ShareSettings::Start::latest, request.starts_by_time, queue);
   }
   return first;
 }
@@ -82,7 +82,8 @@ void ShareMembers::heartbeat(const ShareHeartbeatRequest& request, const ShareQu
     subscribed = find_after(topics_, subscribed, name);
     if (subscribed == topics_.end() || subscribed->second.checked_at != table->version()) {
       // After this error a client sends its subscription again, by which the handler finds the starts.
-      if (!start_topic(name, request, queue)) return refuse({Code::coordinator_not_available});
+      if (!start_topic(name, ShareSettings::Start::latest, request.starts_by_time, queue))
+        return refuse({Code::coordinator_not_available});
       if (subscribed == topics_.end()) subscribed = topics_.find(name);
     }
     needs_epoch = needs_epoch || subscribed->second.epoch > next.epoch;
@@ -107,6 +108,17 @@ void ShareMembers::heartbeat(const ShareHeartbeatRequest& request, const ShareQu
                                        {.member_epoch = member.record->epoch,
                                         .assignment = std::move(assignment),
                                         .interval_ms = settings_.heartbeat_interval_ms}});
+}
+
+void ShareMembers::add_topic(const std::string& name, const std::map<PartitionId, Offset>& starts_by_time,
+                             const ShareQueue& queue, Respond respond) {
+  MemberRecord subscriber;
+  subscriber.names = std::make_shared<const std::vector<std::string>>(1, name);
+  if ((!topics_.contains(name) && !make_space_for(subscriber)) ||
+      !start_topic(name, ShareSettings::Start::earliest, starts_by_time, queue))
+    return environment_.defer(std::move(respond), ConsumerHeartbeatResponse{Code::coordinator_not_available});
+  has_changed_ = true;
+  respond_after(writes_begun_ + 1, {std::move(respond), {}});
 }
 
 MemberRecord ShareMembers::updated(const MemberRecord* known, const ShareHeartbeatRequest& request) const {
@@ -145,9 +157,9 @@ bool ShareMembers::make_space_for(const MemberRecord& next) {
   return topics_.size() + added <= limits::share_topic_names_max;
 }
 
-// Gives each partition of the topic a start (QU5). Returns false if the request lacks a start that it has to bring.
-bool ShareMembers::start_topic(const std::string& name, const ShareHeartbeatRequest& request,
-                               const ShareQueue& queue) {
+// Gives each partition of the topic a start (QU5). Returns false if `starts_by_time` lacks a start that is needed.
+bool ShareMembers::start_topic(const std::string& name, ShareSettings::Start usual_start,
+                               const std::map<PartitionId, Offset>& starts_by_time, const ShareQueue& queue) {
   const TopicTablePtr table = environment_.topics();
   const TopicTable::Topic* topic = table->find(name);
   const auto partitions = topic == nullptr ? std::span<const PartitionId>() : topic->partitions;
@@ -162,18 +174,20 @@ bool ShareMembers::start_topic(const std::string& name, const ShareHeartbeatRequ
     if (!(is_checked && id < started_end) && !queue.has_start(id)) starts.push_back({id});
   }
   const bool was_deleted = !starts.empty() && starts.front().partition < started_end;
+  // A reset may have given the group its first starts, and all jobs of the other partitions count as waiting since then.
+  const bool has_begun = starts.size() < partitions.size() || (is_known && !was_deleted);
   const ShareSettings::Start policy =
-      is_known && !was_deleted ? ShareSettings::Start::earliest : settings_.start;
+      has_begun ? ShareSettings::Start::earliest : settings_.start.value_or(usual_start);
   for (StoredStart& start : starts) {
     const auto bounds = environment_.share_host->bounds(start.partition).value_or(service::PartitionBounds());
     start.offset = policy == ShareSettings::Start::latest ? bounds.end_offset : bounds.first;
     if (policy != ShareSettings::Start::by_duration) continue;
-    if (!request.starts_by_time.contains(start.partition)) return false;
-    start.offset = request.starts_by_time.at(start.partition);
+    if (!starts_by_time.contains(start.partition)) return false;
+    start.offset = starts_by_time.at(start.partition);
   }
   if (is_known) known->second.checked_at = table->version();
   if (is_known && started_end == end && starts.empty()) return true;
-  std::ranges::move(starts, std::back_inserter(new_starts_));
+  if (!starts.empty()) new_starts_.push_back(std::move(starts));
   topics_[name] = {end, epoch_ + 1, table->version()};
   has_changed_ = true;
   return true;
@@ -217,12 +231,13 @@ std::map<std::string, std::uint64_t> ShareMembers::sessions_left_ms() const {
 
 // ---- the store
 
-// If a name were stored before its starts, the next leader would deliver the topic's whole history (QU5).
+// If a name were stored before its starts, the next leader would deliver the topic's whole history. So it would if
+// the starts of one topic were split between two writes (QU5).
 CoordinatedGroup::Write ShareMembers::begin_write() {
   constexpr std::size_t starts_max = 250;
   CoordinatedGroup::Write write;
   for (; !new_starts_.empty() && write.starts.size() < starts_max; new_starts_.pop_front())
-    write.starts.push_back(std::move(new_starts_.front()));
+    std::ranges::move(new_starts_.front(), std::back_inserter(write.starts));
   if (!write.starts.empty()) return write;
 
   has_changed_ = false;

@@ -28,6 +28,9 @@ class ShareMembers {
   // of the first name that is left.
   std::size_t prepare(const ShareHeartbeatRequest& request, const ShareQueue& queue, std::size_t first);
   void heartbeat(const ShareHeartbeatRequest& request, const ShareQueue& queue, Respond respond);
+  // Gives each partition of the topic a start, for a worker that is no member. It responds once the starts are stored.
+  void add_topic(const std::string& name, const std::map<PartitionId, Offset>& starts_by_time,
+                 const ShareQueue& queue, Respond respond);
   std::uint64_t due() const;
   void on_time();
 
@@ -61,7 +64,8 @@ class ShareMembers {
                                          const MemberRecord* known) const;
   MemberRecord updated(const MemberRecord* known, const ShareHeartbeatRequest& request) const;
   bool make_space_for(const MemberRecord& next);
-  bool start_topic(const std::string& name, const ShareHeartbeatRequest& request, const ShareQueue& queue);
+  bool start_topic(const std::string& name, ShareSettings::Start usual_start,
+                   const std::map<PartitionId, Offset>& starts_by_time, const ShareQueue& queue);
   void respond_after(std::uint64_t write, Pending pending);
   Members::iterator remove(Members::iterator member);
 
@@ -77,7 +81,8 @@ class ShareMembers {
   SubscribedTopics topics_;
   SubscribedTopics topics_in_flight_;
   SubscribedTopics stored_topics_;
-  std::deque<StoredStart> new_starts_;
+  // Each item has the new starts of one topic.
+  std::deque<std::vector<StoredStart>> new_starts_;
 
   // The first write raises the generation (QU10).
   bool has_changed_ = true;

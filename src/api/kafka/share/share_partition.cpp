@@ -2,13 +2,18 @@
 
 #include <algorithm>
 
+#include "protocol/job_calls.hpp"
+
 namespace bellwether::kafka {
 
-SharePartition::SharePartition(const ShareSettings& settings, Offset start, std::string_view metadata)
-    : settings_(settings), start_(start) {
+// Back-offs are not stored, so a new leader begins them again (QU12).
+SharePartition::SharePartition(const ShareSettings& settings, LockLedger& ledger, Offset start,
+                               std::string_view metadata)
+    : settings_(settings), ledger_(ledger), start_(start) {
   const auto stored = state::ShareWindow::decode(metadata);
   totals_ = stored.totals;
   for (const auto& [record, length] : stored.runs) slots_.insert(slots_.end(), length, Slot{record});
+  for (Slot& slot : slots_) back_off(slot);
 }
 
 SharePartition::Slot& SharePartition::reach(Offset offset) {
@@ -16,10 +21,57 @@ SharePartition::Slot& SharePartition::reach(Offset offset) {
   return slots_[offset - start_];
 }
 
+// The caller adds the lock to the ledger.
+void SharePartition::hold(Slot& slot, const RecordLock& lock, bool is_suspect) {
+  BELLWETHER_ASSERT(slot.is_unclaimed() && !slot.backs_off && lock.owner != LockOwner::none);
+  slot.owner = lock.owner;
+  slot.deadline = lock.deadline;
+  slot.is_suspect = is_suspect;
+  next_expiry_ = std::min(next_expiry_, slot.deadline);
+  ++locked_.records;
+  if (slot.attempts > 0) ++locked_.retries;
+}
+
+// Ends the record's lock or back-off, if it has either.
+void SharePartition::vacate(Slot& slot) {
+  if (std::exchange(slot.backs_off, false)) ledger_.remove_backoff();
+  slot.deadline = 0;
+  if (slot.owner == LockOwner::none) return;
+  ledger_.remove(std::exchange(slot.owner, LockOwner::none), slot.is_suspect);
+  --locked_.records;
+  if (slot.attempts > 0) --locked_.retries;
+}
+
 void SharePartition::set(Slot& slot, state::ShareRecord record) {
-  if (slot.owner != LockOwner::none) --locked_;
+  vacate(slot);
   slot = {record, Change::unwritten};
   has_changed_ = true;
+}
+
+// The clock lags between its steps, so only the next step gives the back-off its deadline. It thus never ends early.
+void SharePartition::back_off(Slot& slot) {
+  if (slot.state != State::unfinished || settings_.backoff_after(slot.attempts) == 0) return;
+  slot.backs_off = true;
+  ledger_.add_backoff();
+  next_expiry_ = 0;
+}
+
+void SharePartition::abandon() {
+  for (Slot& slot : slots_) vacate(slot);
+}
+
+void SharePartition::check_invariants() const {
+  state::LockCount counted;
+  for (const Slot& slot : slots_) {
+    const bool is_locked = slot.owner != LockOwner::none;
+    if (!is_locked && !slot.backs_off) continue;
+    BELLWETHER_ASSERT(slot.state == State::unfinished && is_locked != slot.backs_off);
+    BELLWETHER_ASSERT(next_expiry_ <= slot.deadline);
+    counted.records += is_locked ? 1 : 0;
+    counted.retries += is_locked && slot.attempts > 0 ? 1 : 0;
+  }
+  BELLWETHER_ASSERT(counted.records == locked_.records && counted.retries == locked_.retries);
+  BELLWETHER_ASSERT(slots_.size() <= share_window_max);
 }
 
 void SharePartition::advance() {
@@ -52,26 +104,38 @@ std::optional<std::uint32_t> SharePartition::company_max(const Slot& slot, Offse
   return std::max(1U, size >> static_cast<unsigned>(slot.attempts - suspected_from + 1));
 }
 
+// Returns false if the delivery cannot begin with this record. Otherwise fits the delivery to the worker limit (QU13).
+bool SharePartition::admit_first(const Slot& slot, bool is_suspect, Delivery& delivery) const {
+  const std::uint32_t allowance = ledger_.allowance(delivery.lock.owner, settings_.worker_locks_max);
+  if (allowance != LockLedger::unlimited) {
+    delivery.records_max = std::min(delivery.records_max, allowance);
+    delivery.completes_batch = false;
+  }
+  // A worker that fetches ahead may crash at an earlier record, and would fail this one without running it.
+  delivery.needs_idle_worker =
+      is_suspect && slot.attempts + 1 >= settings_.attempts && ledger_.holds_any(delivery.lock.owner);
+  return allowance > 0 && !delivery.needs_idle_worker;
+}
+
 void SharePartition::lock(Offset first, Offset next, Delivery& delivery,
                           std::vector<AcquiredRecords>& acquired) {
   if (delivery.is_full()) return;
   const Offset end = std::min(next, start_ + settings_.window);
   // Suspects travel only with equal suspects of their own batch.
   std::optional<std::uint32_t> company;
+  const std::uint32_t before = delivery.records;
   for (Offset offset = std::max({first, start_, deleted_end_}); offset < end; ++offset) {
     if (!slot_at(offset).is_available()) continue;
     const auto own_company = company_max(slot_at(offset), next - first);
     if (delivery.records == 0) company = own_company;
-    if (own_company != company || delivery.records == company ||
+    if ((delivery.records == 0 && !admit_first(slot_at(offset), company.has_value(), delivery)) ||
+        own_company != company || delivery.records == company ||
         (delivery.is_full() && !delivery.completes_batch)) {
       delivery.records_max = delivery.records;
-      return;
+      break;
     }
     Slot& slot = reach(offset);
-    slot.owner = delivery.lock.owner;
-    slot.deadline = delivery.lock.deadline;
-    next_expiry_ = std::min(next_expiry_, slot.deadline);
-    ++locked_;
+    hold(slot, delivery.lock, company.has_value());
     ++delivery.records;
     const auto shown = static_cast<std::int64_t>(offset);
     const auto count = static_cast<std::int16_t>(slot.attempts + 1);
@@ -80,6 +144,8 @@ void SharePartition::lock(Offset first, Offset next, Delivery& delivery,
       acquired.push_back({shown, shown, count});
     acquired.back().last_offset = shown;
   }
+  if (delivery.records > before)
+    ledger_.add(delivery.lock.owner, delivery.records - before, company.has_value());
   if (company) delivery.records_max = delivery.records;
 }
 
@@ -134,26 +200,58 @@ Code SharePartition::check(std::span<const AcknowledgementBatch> batches, LockOw
 Code SharePartition::acknowledge(std::span<const AcknowledgementBatch> batches, const RecordLock& lock) {
   if (const Code code = check(batches, lock.owner); code != Code::none) return code;
   for (const AcknowledgementBatch& batch : batches) {
-    for (Offset offset = first_open_in(batch); offset < batch.end(); ++offset) {
-      Slot& slot = slots_[offset - start_];
-      const AcknowledgeType type = batch.type_at(offset);
-      if (type == AcknowledgeType::renew) {
-        slot.deadline = lock.deadline;
-        next_expiry_ = std::min(next_expiry_, slot.deadline);
-      } else if (type == AcknowledgeType::accept || type == AcknowledgeType::gap) {
-        set(slot, {State::done});
-      } else {
-        end_attempt(slot, type == AcknowledgeType::reject);
-      }
-    }
+    for (Offset offset = first_open_in(batch); offset < batch.end(); ++offset)
+      apply(slots_[offset - start_], batch.type_at(offset), lock);
   }
   advance();
   return Code::none;
 }
 
+void SharePartition::apply(Slot& slot, AcknowledgeType type, const RecordLock& lock) {
+  if (type == AcknowledgeType::renew) {
+    slot.deadline = lock.deadline;
+    next_expiry_ = std::min(next_expiry_, slot.deadline);
+  } else if (type == AcknowledgeType::accept || type == AcknowledgeType::gap) {
+    set(slot, {State::done});
+  } else {
+    end_attempt(slot, type == AcknowledgeType::reject);
+  }
+}
+
+std::optional<ReceiptRefusal> SharePartition::settle(Offset offset, AcknowledgeType type,
+                                                     const RecordLock& lock) {
+  const bool renews = type == AcknowledgeType::renew;
+  if (offset < std::max(start_, deleted_end_) || slot_at(offset).state != State::unfinished)
+    return renews ? std::optional(ReceiptRefusal::finished) : std::nullopt;
+  if (offset >= std::max(window_end(), start_ + settings_.window)) return ReceiptRefusal::not_delivered;
+  if (renews && !settings_.allows_renewal) return ReceiptRefusal::renewal_is_off;
+  const Slot found = slot_at(offset);
+  // An HTTP worker has no connection, so only its late accept shows that it has outlived its lock.
+  if (type == AcknowledgeType::accept && found.owner != lock.owner && found.attempts > 0) ++overruns_;
+  if (found.owner != lock.owner && !found.is_unclaimed()) return ReceiptRefusal::locked_by_another;
+  // The attempt has ended already, or does not count (QU6).
+  if (found.is_unclaimed() && type == AcknowledgeType::release) return std::nullopt;
+  Slot& slot = reach(offset);
+  if (found.is_unclaimed() && renews) {
+    vacate(slot);
+    hold(slot, lock, false);
+    ledger_.add(lock.owner, 1, false);
+  }
+  apply(slot, type, lock);
+  advance();
+  return std::nullopt;
+}
+
+void SharePartition::unlock(Offset offset, LockOwner owner) {
+  if (offset >= start_ && slot_at(offset).owner == owner) vacate(reach(offset));
+}
+
 void SharePartition::end_attempt(Slot& slot, bool is_rejected) {
   const auto attempts = static_cast<std::uint8_t>(slot.attempts + 1);
-  if (!is_rejected && attempts < settings_.attempts) return set(slot, {State::unfinished, attempts});
+  if (!is_rejected && attempts < settings_.attempts) {
+    set(slot, {State::unfinished, attempts});
+    return back_off(slot);
+  }
   if (!settings_.dead_letter_topic.empty())
     return set(slot, {is_rejected ? State::rejected : State::exhausted, attempts});
   set(slot, {State::done});
@@ -162,7 +260,7 @@ void SharePartition::end_attempt(Slot& slot, bool is_rejected) {
 }
 
 void SharePartition::release_all(const std::set<LockOwner>& owners) {
-  if (locked_ == 0) return;
+  if (locked_.records == 0) return;
   for (Slot& slot : slots_) {
     if (owners.contains(slot.owner)) end_attempt(slot, false);
   }
@@ -171,15 +269,18 @@ void SharePartition::release_all(const std::set<LockOwner>& owners) {
 
 void SharePartition::expire(std::uint64_t now) {
   if (now < next_expiry_) return;
-  next_expiry_ = UINT64_MAX;
+  std::uint64_t next = UINT64_MAX;
   for (Slot& slot : slots_) {
-    if (slot.owner == LockOwner::none) continue;
-    if (slot.deadline <= now) {
+    if (slot.owner != LockOwner::none && slot.deadline <= now) {
+      // The locks of a Kafka worker end with its connection, so this worker is still connected.
+      if ((static_cast<std::uint64_t>(slot.owner) & JobReceipt::owner_mark) == 0) ++overruns_;
       end_attempt(slot, false);
-    } else {
-      next_expiry_ = std::min(next_expiry_, slot.deadline);
     }
+    if (slot.backs_off && slot.deadline == 0) slot.deadline = now + settings_.backoff_after(slot.attempts);
+    if (slot.backs_off && slot.deadline <= now) vacate(slot);
+    if (slot.backs_off || slot.owner != LockOwner::none) next = std::min(next, slot.deadline);
   }
+  next_expiry_ = next;
   advance();
 }
 
@@ -207,6 +308,7 @@ void SharePartition::finish_failed(std::span<const FailedRecord> records, bool h
 // ---- writes
 
 std::string SharePartition::begin_write() {
+  check_invariants();
   state::ShareWindow window{totals_, {}};
   for (Slot& slot : slots_) {
     if (slot.change == Change::unwritten) slot.change = Change::in_flight;

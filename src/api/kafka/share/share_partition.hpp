@@ -4,8 +4,8 @@
 //                  delivery               Accept, Gap
 //   available ──────────────────▶ locked ─────────────▶ done
 //       ▲                          │  │                   ▲
-//       └──── Release, expiry, ────┘  └────▶ failed ──────┘
-//             end of the session     Reject, or the   dead letter
+//   back-off ◀── Release, expiry, ─┘  └────▶ failed ──────┘
+//                end of the session  Reject, or the   dead letter
 //                                    last attempt ends
 //
 // Cost:    linear in the window. Nothing depends on the distance between offsets, which a restore makes huge.
@@ -21,14 +21,13 @@
 #include <string_view>
 #include <vector>
 
+#include "api/kafka/share/lock_ledger.hpp"
 #include "api/kafka/share/share_messages.hpp"
 #include "protocol/group_configs.hpp"
+#include "state/group_progress.hpp"
 #include "state/share_window.hpp"
 
 namespace bellwether::kafka {
-
-// A member has this number as long as it has a session.
-enum class LockOwner : std::uint32_t { none };
 
 struct RecordLock {
   LockOwner owner = LockOwner::none;
@@ -42,6 +41,8 @@ struct Delivery {
   // The delivery goes on beyond `records_max` to the end of its last batch.
   bool completes_batch = true;
   std::uint32_t records = 0;
+  // The delivery has stopped at a last attempt, which its worker gets only after finishing its other records.
+  bool needs_idle_worker = false;
 
   bool is_full() const { return records >= records_max; }
 };
@@ -50,6 +51,8 @@ struct FailedRecord : state::ShareRecord {
   Offset offset = 0;
 };
 
+enum class ReceiptRefusal : std::uint8_t { locked_by_another, finished, renewal_is_off, not_delivered };
+
 class SharePartition {
  public:
   struct Available {
@@ -57,8 +60,8 @@ class SharePartition {
     std::uint32_t count = 0;
   };
 
-  // The settings may change, and must outlive the partition.
-  SharePartition(const ShareSettings& settings, Offset start, std::string_view metadata);
+  // The settings may change. They and the ledger must outlive every call.
+  SharePartition(const ShareSettings& settings, LockLedger& ledger, Offset start, std::string_view metadata);
 
   // Returns what can be delivered if the partition ends at `end`.
   Available available(Offset end) const;
@@ -71,9 +74,16 @@ class SharePartition {
 
   // Applies all of the well-formed batches or none (QU10). A renewed lock gets the deadline of `lock`.
   Code acknowledge(std::span<const AcknowledgementBatch> batches, const RecordLock& lock);
-  // These two functions end the attempts of locked records.
+  // Applies an HTTP worker's verdict on a record that exists. Its lock may have been lost in a failover (QU15).
+  std::optional<ReceiptRefusal> settle(Offset offset, AcknowledgeType type, const RecordLock& lock);
+  // Takes back the lock of a record that its worker has never seen, so no attempt ends.
+  void unlock(Offset offset, LockOwner owner);
+  // These two functions end the attempts of locked records. The second one also begins and ends the back-offs, so each
+  // step of the clock has to call it.
   void release_all(const std::set<LockOwner>& owners);
   void expire(std::uint64_t now);
+  // Removes the locks and the back-offs from the ledger. The partition must be destroyed right after this call.
+  void abandon();
 
   // Returns the records whose failure is stored, and which need a dead letter (QU11).
   std::vector<FailedRecord> failed() const;
@@ -81,13 +91,16 @@ class SharePartition {
 
   // Returns true once after each change that has to be stored.
   bool take_change() { return std::exchange(has_changed_, false); }
+  // Returns how many locks have expired at workers that are known to be alive, since the last call.
+  std::uint32_t take_overruns() { return std::exchange(overruns_, 0); }
   // Returns the metadata to store with start(). A write that fails needs no end_write().
   std::string begin_write();
   void end_write();
 
   Offset start() const { return start_; }
   Offset window_end() const { return start_ + slots_.size(); }
-  std::uint32_t locked() const { return locked_; }
+  std::uint32_t locked() const { return locked_.records; }
+  state::LockCount lock_count() const { return locked_; }
   const state::ShareTotals& totals() const { return totals_; }
   Offset last_skipped() const { return last_skipped_; }
 
@@ -96,11 +109,15 @@ class SharePartition {
   enum class Change : std::uint8_t { stored, unwritten, in_flight };
   struct Slot : state::ShareRecord {
     Change change = Change::stored;
+    // The record was locked as a suspect (QU7).
+    bool is_suspect = false;
+    bool backs_off = false;
     LockOwner owner = LockOwner::none;
+    // The lock or the back-off ends at this time. It is 0 for a back-off that expire() has not seen yet.
     std::uint64_t deadline = 0;
 
     bool is_unclaimed() const { return state == State::unfinished && owner == LockOwner::none; }
-    bool is_available() const { return is_unclaimed() && change == Change::stored; }
+    bool is_available() const { return is_unclaimed() && change == Change::stored && !backs_off; }
   };
 
   Slot slot_at(Offset offset) const { return offset < window_end() ? slots_[offset - start_] : Slot(); }
@@ -108,19 +125,27 @@ class SharePartition {
   std::optional<std::uint32_t> company_max(const Slot& slot, Offset batch_size) const;
   Code check(std::span<const AcknowledgementBatch> batches, LockOwner owner) const;
   Offset first_open_in(const AcknowledgementBatch& batch) const;
+  bool admit_first(const Slot& slot, bool is_suspect, Delivery& delivery) const;
+  void apply(Slot& slot, AcknowledgeType type, const RecordLock& lock);
+  void hold(Slot& slot, const RecordLock& lock, bool is_suspect);
+  void vacate(Slot& slot);
   void set(Slot& slot, state::ShareRecord record);
+  void back_off(Slot& slot);
   void end_attempt(Slot& slot, bool is_rejected);
   void advance();
+  void check_invariants() const;
 
   const ShareSettings& settings_;
+  LockLedger& ledger_;
   Offset start_;
   // The slots begin at the start. The records after them are available, and were never delivered.
   std::vector<Slot> slots_;
   state::ShareTotals totals_;
   Offset deleted_end_ = 0;
   Offset last_skipped_ = 0;
-  std::uint32_t locked_ = 0;
-  // No lock expires before this time.
+  state::LockCount locked_;
+  std::uint32_t overruns_ = 0;
+  // No lock expires and no back-off ends before this time.
   std::uint64_t next_expiry_ = UINT64_MAX;
   bool has_changed_ = false;
 };

@@ -14,26 +14,7 @@ constexpr std::size_t examination_cost = 64;
 constexpr std::size_t dispatch_cost_max = examined_per_step * examination_cost;
 constexpr std::size_t share_read_bytes_min = std::size_t{32} * 1024;
 constexpr std::uint64_t loss_log_interval_ms = 1'000;
-
-// `batches` are those that a read from `offset` has returned for the partition. Those with a locked record go to `sent`.
-std::vector<AcquiredRecords> lock_batches(SharePartition& records, Offset offset,
-                                          std::span<StoredBatch> batches,
-                                          const service::PartitionResult& result, Delivery& delivery,
-                                          std::vector<StoredBatch>& sent) {
-  std::vector<AcquiredRecords> acquired;
-  for (StoredBatch& batch : batches) {
-    if (!records::has_messages(batch)) continue;
-    records.skip(offset, batch.offset);
-    if (delivery.is_full()) return acquired;
-    offset = batch.next();
-    const std::uint32_t before = delivery.records;
-    records.lock(batch.offset, batch.next(), delivery, acquired);
-    if (delivery.records > before) sent.push_back(std::move(batch));
-  }
-  // Only a successful read shows that the remaining offsets have no record (QU8).
-  if (result.error == service::ReadError::none) records.skip(offset, result.next);
-  return acquired;
-}
+constexpr std::uint64_t overruns_kept_ms = 900'000;
 
 std::size_t bytes_per_record(std::span<const StoredBatch> batches) {
   std::size_t bytes = 0;
@@ -67,7 +48,10 @@ void ShareQueue::on_started(state::ConsumerGroup stored, std::span<const StoredS
   for (const StoredStart& start : starts) ready_.emplace_hint(ready_.end(), ++last_turn_, start.partition);
 }
 
+// New settings may be the cure for expiring locks, and may raise the worker limit.
 void ShareQueue::on_settings() {
+  overruns_ = {};
+  needs_dispatch_ = !waiters_.empty();
   for (const auto& [id, partition] : loaded_) swept_.insert(swept_.end(), id);
 }
 
@@ -81,7 +65,8 @@ ShareQueue::Loaded& ShareQueue::load(PartitionId id) {
   const state::CommittedOffset* found = stored_.find(id);
   const state::CommittedOffset start = found == nullptr ? state::CommittedOffset() : *found;
   swept_.insert(id);
-  return loaded_.emplace(id, Loaded{id, SharePartition(settings_, start.next, start.text())}).first->second;
+  return loaded_.emplace(id, Loaded{id, SharePartition(settings_, ledger_, start.next, start.text())})
+      .first->second;
 }
 
 void ShareQueue::make_ready(Loaded& partition) {
@@ -99,8 +84,15 @@ void ShareQueue::after_change(Loaded& partition) {
   window_records_ = window_records_ + size - before;
   environment_.share_window_records = environment_.share_window_records + size - before;
   if (size > 0) swept_.insert(partition.id);
+  if (const std::uint32_t count = partition.records.take_overruns(); count > 0) {
+    if (!are_overruns_recent()) overruns_ = {.first_at = environment_.now};
+    overruns_.count += count;
+    overruns_.last_at = environment_.now;
+  }
   if (!partition.records.take_change()) return;
   ++changes_;
+  // A waiting worker may be below its limit again, although its partitions have been ready all along.
+  needs_dispatch_ = !waiters_.empty();
   write_later(partition);
   make_ready(partition);
 }
@@ -120,21 +112,40 @@ void ShareQueue::end_wait(std::uint64_t fetch) {
   needs_dispatch_ = true;
 }
 
+// Returns nullopt if the partition's topic was deleted.
+std::optional<service::PartitionBounds> ShareQueue::follow_deletions(Loaded& partition) {
+  const auto bounds = host_.bounds(partition.id);
+  if (bounds) {
+    partition.records.lose_before(bounds->first,
+                                  std::bind_front(&ShareHost::count_deleted, &host_, partition.id));
+  }
+  return bounds;
+}
+
+bool ShareQueue::is_delayed(std::uint64_t append_ms) const {
+  return settings_.delay_ms > 0 && host_.now_ms() < append_ms + settings_.delay_ms;
+}
+
+std::uint32_t ShareQueue::allowance(LockOwner owner) const {
+  if (draining_.contains(owner) && ledger_.holds_any(owner)) return 0;
+  return ledger_.allowance(owner, settings_.worker_locks_max);
+}
+
 // If nothing is available, the partition is made ready again when that may have changed.
 SharePartition::Available ShareQueue::examine(Loaded& partition) {
   const PartitionId id = partition.id;
-  const auto bounds = host_.bounds(id);
+  const auto bounds = follow_deletions(partition);
   if (!bounds) return swept_.insert(id), SharePartition::Available();
-  partition.records.lose_before(bounds->first, std::bind_front(&ShareHost::count_deleted, &host_, id));
   after_change(partition);
-  const Offset end = bounds->end(isolation());
+  const bool rests = is_delayed(partition.delayed_append_ms);
+  const Offset end = std::min(bounds->end(isolation()), rests ? partition.delayed_offset : UINT64_MAX);
   if (end > partition.records.start() + settings_.window) full_window_until_ = environment_.deadline_in(0);
   const bool may_grow = window_records_ < limits::share_group_window_records_max &&
                         environment_.share_window_records < limits::share_window_records_max;
-  if (!may_grow) swept_.insert(id);
+  if (!may_grow || rests) swept_.insert(id);
   const auto available =
       partition.records.available(may_grow ? end : std::min(end, partition.records.window_end()));
-  if (available.count == 0 && end < partition.records.start() + settings_.window) {
+  if (available.count == 0 && !rests && end < partition.records.start() + settings_.window) {
     partition.growth =
         host_.when_grown(stored_.name(), {.partition = id, .offset = end, .isolation = isolation()},
                          lifetime_.guard([this, &partition] {
@@ -148,7 +159,7 @@ SharePartition::Available ShareQueue::examine(Loaded& partition) {
 // Claims only as many partitions as the fetch needs, so that other fetches can read the rest meanwhile.
 ShareQueue::Claim ShareQueue::claim_for(Waiter& waiter, std::size_t& cost) {
   Claim claim;
-  std::uint32_t wanted = waiter.records_max;
+  std::uint32_t wanted = std::min(waiter.records_max, allowance(waiter.owner));
   for (auto next = ready_.upper_bound(waiter.seen_turn); next != ready_.end() && wanted > 0 &&
                                                          claim.size() < claimed_partitions_max &&
                                                          ++cost < dispatch_cost_max;) {
@@ -184,6 +195,32 @@ void ShareQueue::dispatch() {
   needs_dispatch_ = false;
 }
 
+// `batches` are those that a read from `offset` has returned for the partition. Those with a locked record go to `sent`.
+std::vector<AcquiredRecords> ShareQueue::lock_batches(Loaded& partition, Offset offset,
+                                                      std::span<StoredBatch> batches,
+                                                      const service::PartitionResult& result,
+                                                      Delivery& delivery, std::vector<StoredBatch>& sent) {
+  SharePartition& records = partition.records;
+  std::vector<AcquiredRecords> acquired;
+  for (StoredBatch& batch : batches) {
+    if (!records::has_messages(batch)) continue;
+    records.skip(offset, batch.offset);
+    if (delivery.is_full()) return acquired;
+    if (is_delayed(batch.time_ms)) {
+      partition.delayed_offset = batch.offset;
+      partition.delayed_append_ms = batch.time_ms;
+      return acquired;
+    }
+    offset = batch.next();
+    const std::uint32_t before = delivery.records;
+    records.lock(batch.offset, batch.next(), delivery, acquired);
+    if (delivery.records > before) sent.push_back(std::move(batch));
+  }
+  // Only a successful read shows that the remaining offsets have no record (QU8).
+  if (result.error == service::ReadError::none) records.skip(offset, result.next);
+  return acquired;
+}
+
 ShareQueue::Acquired ShareQueue::deliver(const Claim& claim, service::ReadResult& read, Delivery delivery) {
   if (lacks_space_) delivery.records_max = 0;
   std::vector<StoredBatch> batches = std::exchange(read.batches, {});
@@ -196,7 +233,7 @@ ShareQueue::Acquired ShareQueue::deliver(const Claim& claim, service::ReadResult
         std::ranges::equal_range(batches, partition.id, {}, &StoredBatch::part);
     if (!own.empty()) partition.record_bytes = bytes_per_record(own);
     partition.is_read_alone = own.empty();
-    auto locked = lock_batches(partition.records, claim[at].offset, own, result, delivery, read.batches);
+    auto locked = lock_batches(partition, claim[at].offset, own, result, delivery, read.batches);
     after_change(partition);
     partition.turn = Turn::idle;
     if (!locked.empty()) {
@@ -209,6 +246,7 @@ ShareQueue::Acquired ShareQueue::deliver(const Claim& claim, service::ReadResult
       make_ready(partition);
     }
   }
+  if (delivery.needs_idle_worker) draining_.insert(delivery.lock.owner);
   // The partitions that had their turn go last.
   for (const auto& [id, locked] : acquired) make_ready(loaded_.at(id));
   return acquired;
@@ -225,12 +263,29 @@ void ShareQueue::give_back(const Claim& claim) {
 
 // ---- acknowledgements and writes
 
+// Every member counts a deleted record as lost at once, so a later accept must not lower that count.
 Code ShareQueue::acknowledge(PartitionId id, std::span<const AcknowledgementBatch> batches,
                              const RecordLock& lock) {
   Loaded& partition = load(id);
+  follow_deletions(partition);
   const Code code = partition.records.acknowledge(batches, lock);
   after_change(partition);
   return code;
+}
+
+std::optional<ReceiptRefusal> ShareQueue::settle(PartitionId id, Offset offset, AcknowledgeType type,
+                                                 const RecordLock& lock) {
+  Loaded& partition = load(id);
+  follow_deletions(partition);
+  const auto refusal = partition.records.settle(offset, type, lock);
+  after_change(partition);
+  return refusal;
+}
+
+void ShareQueue::unlock(PartitionId id, Offset offset, LockOwner owner) {
+  Loaded& partition = load(id);
+  partition.records.unlock(offset, owner);
+  make_ready(partition);
 }
 
 void ShareQueue::release_all(const std::set<LockOwner>& owners) {
@@ -353,6 +408,7 @@ void ShareQueue::sweep() {
   if (swept_.lower_bound(next_to_sweep_) != swept_.end()) return;
   next_to_sweep_ = {};
   next_sweep_at_ = environment_.now + 1;
+  if (!std::exchange(draining_, {}).empty()) needs_dispatch_ = !waiters_.empty();
   send_letters();
   if (unlogged_.empty() || environment_.now < next_log_at_) return;
   next_log_at_ = environment_.now + loss_log_interval_ms;
@@ -365,6 +421,7 @@ void ShareQueue::forget(Loaded& partition) {
   if (partition.turn == Turn::claimed || partition.is_unwritten || partition.is_in_flight ||
       (letters_ && last_lettered_ == id))
     return;
+  partition.records.abandon();
   window_records_ -= partition.counted_records;
   environment_.share_window_records -= partition.counted_records;
   ready_.erase(partition.turn_number);
@@ -432,10 +489,23 @@ void ShareQueue::log_losses() {
   }
 }
 
-std::map<PartitionId, std::uint32_t> ShareQueue::locked_records() const {
-  std::map<PartitionId, std::uint32_t> counts;
+// ---- what operators see
+
+bool ShareQueue::are_overruns_recent() const {
+  const std::uint64_t kept_ms = overruns_kept_ms + static_cast<std::uint64_t>(settings_.lock_ms);
+  return overruns_.count > 0 && environment_.now < overruns_.last_at + kept_ms;
+}
+
+// One pause of a worker ends all its locks within the duration of a lock.
+std::uint64_t ShareQueue::expiring_locks() const {
+  const bool recurs = std::cmp_greater_equal(overruns_.last_at - overruns_.first_at, settings_.lock_ms);
+  return recurs && are_overruns_recent() ? overruns_.count : 0;
+}
+
+std::map<PartitionId, state::LockCount> ShareQueue::locked_records() const {
+  std::map<PartitionId, state::LockCount> counts;
   for (const auto& [id, partition] : loaded_) {
-    if (partition.records.locked() > 0) counts.emplace_hint(counts.end(), id, partition.records.locked());
+    if (partition.records.locked() > 0) counts.emplace_hint(counts.end(), id, partition.records.lock_count());
   }
   return counts;
 }

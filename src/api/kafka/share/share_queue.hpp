@@ -36,6 +36,7 @@ class ShareQueue {
     bool may_wait = true;
     // The claim must be passed to deliver() or give_back(). It is empty only if the fetch may not wait.
     std::function<void(tl::expected<Claim, Code>)> on_claim;
+    LockOwner owner = LockOwner::none;
     // The fetch has examined the ready partitions up to this turn.
     std::uint64_t seen_turn = 0;
   };
@@ -57,11 +58,17 @@ class ShareQueue {
   // Locks records of the read, and leaves only their batches in it.
   Acquired deliver(const Claim& claim, service::ReadResult& read, Delivery delivery);
   void give_back(const Claim& claim);
-  // Returns true if a fetch has lately found records that wait for their window to move.
-  bool has_full_window() const { return environment_.now < full_window_until_; }
+  // Returns true if the worker may get no further records until it acknowledges some: it is at its limit, or a fetch has
+  // lately found records that wait for their window to move.
+  bool awaits_acknowledgements(LockOwner owner) const {
+    return environment_.now < full_window_until_ || allowance(owner) == 0;
+  }
 
-  // The partition must have a start.
+  // For the next three functions the partition must have a start.
   Code acknowledge(PartitionId id, std::span<const AcknowledgementBatch> batches, const RecordLock& lock);
+  std::optional<ReceiptRefusal> settle(PartitionId id, Offset offset, AcknowledgeType type,
+                                       const RecordLock& lock);
+  void unlock(PartitionId id, Offset offset, LockOwner owner);
   void release_all(const std::set<LockOwner>& owners);
   // This number grows with each change that has to be stored.
   std::uint64_t changes() const { return changes_; }
@@ -78,9 +85,12 @@ class ShareQueue {
   // The queue must be destroyed right after this call.
   void fail_pending(Code code);
   bool is_idle() const {
-    return waiters_.empty() && unwritten_.empty() && failing_.empty() && unlogged_.empty();
+    return waiters_.empty() && unwritten_.empty() && failing_.empty() && unlogged_.empty() &&
+           ledger_.is_empty();
   }
-  std::map<PartitionId, std::uint32_t> locked_records() const;
+  std::map<PartitionId, state::LockCount> locked_records() const;
+  // Returns how many locks have lately expired at workers that are alive, or 0 if they all expired at one time.
+  std::uint64_t expiring_locks() const;
 
  private:
   enum class Turn : std::uint8_t { idle, ready, claimed };
@@ -98,12 +108,27 @@ class ShareQueue {
     std::size_t counted_records = 0;
     Subscription growth = {};
     state::ShareTotals logged = records.totals();
+    // The last read has stopped at this batch, which was younger than the group's delay (QU14).
+    Offset delayed_offset = 0;
+    std::uint64_t delayed_append_ms = 0;
+  };
+  struct Overruns {
+    std::uint64_t count = 0;
+    std::uint64_t first_at = 0;
+    std::uint64_t last_at = 0;
   };
 
   Loaded& load(PartitionId id);
   void make_ready(Loaded& partition);
   void after_change(Loaded& partition);
   void write_later(Loaded& partition);
+  std::optional<service::PartitionBounds> follow_deletions(Loaded& partition);
+  bool is_delayed(std::uint64_t append_ms) const;
+  std::uint32_t allowance(LockOwner owner) const;
+  std::vector<AcquiredRecords> lock_batches(Loaded& partition, Offset offset, std::span<StoredBatch> batches,
+                                            const service::PartitionResult& result, Delivery& delivery,
+                                            std::vector<StoredBatch>& sent);
+  bool are_overruns_recent() const;
   SharePartition::Available examine(Loaded& partition);
   Claim claim_for(Waiter& waiter, std::size_t& cost);
   void dispatch();
@@ -118,6 +143,7 @@ class ShareQueue {
   const ShareSettings& settings_;
   // This copy is current for the partitions that are not loaded.
   state::ConsumerGroup stored_;
+  LockLedger ledger_;
   std::map<PartitionId, Loaded> loaded_;
   std::size_t window_records_ = 0;
 
@@ -128,6 +154,9 @@ class ShareQueue {
   std::uint64_t last_waiter_ = 0;
   bool needs_dispatch_ = false;
   std::uint64_t full_window_until_ = 0;
+  // These workers have met a last attempt, and get nothing until they are idle or the clock has made a step (QU7).
+  std::set<LockOwner> draining_;
+  Overruns overruns_;
 
   // Each step of the clock visits these partitions, which have unfinished records or could not be read.
   std::set<PartitionId> swept_;

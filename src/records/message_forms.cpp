@@ -1,11 +1,11 @@
-#include "node/reading/message_forms.hpp"
+#include "records/message_forms.hpp"
 
 #include "base/little_endian.hpp"
 #include "protocol/limits.hpp"
 #include "protocol/topic_message.hpp"
 #include "records/values.hpp"
 
-namespace bellwether::node {
+namespace bellwether::records {
 namespace {
 
 // A message of this size fits into the body that a client accepts, together with its length fields and the
@@ -20,28 +20,26 @@ void append_plain(std::string& body, std::string_view value) {
 
 }  // namespace
 
-void append_message_value(std::string& body, const records::Unpacked& batch, std::uint32_t position) {
+void append_message_value(std::string& body, const Unpacked& batch, std::uint32_t position) {
   const std::string_view value = batch.value(position).value_or("");
-  if (value.size() <= records::value_bytes_max) return append_plain(body, value);
-  append_plain(body, records::too_long(value.size()));
+  if (value.size() <= value_bytes_max) return append_plain(body, value);
+  append_plain(body, too_long(value.size()));
 }
 
-void append_detailed_message(std::string& body, const records::Unpacked& batch, std::uint32_t position) {
-  const records::Message stored = batch.message(position);
+void append_detailed_message(std::string& body, const Unpacked& batch, std::uint32_t position) {
+  const Message stored = batch.message(position);
   TopicMessage shown{.value = stored.value, .key = stored.key};
   if (stored.time_ms >= 0) shown.own_time_ms = static_cast<std::uint64_t>(stored.time_ms);
   const std::size_t value_bytes = stored.value.value_or("").size();
   std::size_t bytes = value_bytes + stored.key.value_or("").size();
   shown.headers.reserve(stored.headers.size());
-  for (const records::Header& header : stored.headers) {
+  for (const Header& header : stored.headers) {
     shown.headers.push_back({header.name, header.value});
     bytes += header.name.size() + header.value.value_or("").size();
   }
-  if (value_bytes <= records::value_bytes_max && bytes <= detailed_bytes_max)
-    return append_detailed(body, shown);
-  const std::string sentence =
-      records::too_long(value_bytes > records::value_bytes_max ? value_bytes : bytes);
+  if (value_bytes <= value_bytes_max && bytes <= detailed_bytes_max) return append_detailed(body, shown);
+  const std::string sentence = too_long(value_bytes > value_bytes_max ? value_bytes : bytes);
   append_detailed(body, {.value = sentence});
 }
 
-}  // namespace bellwether::node
+}  // namespace bellwether::records

@@ -1,0 +1,15 @@
+// api/http/topics/job_query.hpp: parses the path and the query of an HTTP worker's call.
+// Errors:  400, which names the parameter.
+// Threads: no state.
+#pragma once
+
+#include <tl/expected.hpp>
+
+#include "api/http/request.hpp"
+
+namespace bellwether::http {
+
+// The path must be that of a worker's route, whose last word is the action.
+tl::expected<JobsRequest, Refusal> read_job_call(const Request& request);
+
+}  // namespace bellwether::http
