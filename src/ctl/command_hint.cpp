@@ -23,6 +23,8 @@ constexpr auto habits = std::to_array<std::pair<std::string_view, std::string_vi
     {"group describe ", "group NAME"},
     {"group delete ", "group NAME --remove"},
     {"groups list", "groups"},
+    {"queue create ", "queue NAME"},
+    {"queues list", "queues"},
     {"tail ", "tail --topic NAME"},
     {"produce", "append --topic NAME"},
     {"consume", "tail --topic NAME --follow"},

@@ -15,6 +15,7 @@
 #include "ctl/cluster/problems_view.hpp"
 #include "ctl/command_hint.hpp"
 #include "ctl/common_flags.hpp"
+#include "ctl/queues/queue_options.hpp"
 #include "ctl/services/service_options.hpp"
 #include "ctl/topics/topic_options.hpp"
 #include "settings/address.hpp"
@@ -391,6 +392,7 @@ settings::Command define_wait(Options& options) {
 std::vector<settings::HelpSection> help_sections() {
   return {{"Topics and consumer groups",
            {"append", "tail", "topics", "topic", "groups", "group", "transactions"}},
+          {"Work queues", {"queue", "queues", "work", "redrive"}},
           {"Key-value store", {"get", "put", "delete", "keys", "export", "import"}},
           {"Locks and cron jobs", {"lock", "locks", "jobs"}},
           {"Service discovery", {"services", "register", "deregister"}},
@@ -423,6 +425,10 @@ settings::Command define(Options& options) {
                                 talking(Command::readers, "list consumer groups and their lag", options)),
                        formerly("reader", define_reader(options)),
                        define_transactions(options),
+                       define_queue(options),
+                       talking(Command::queues, "list share groups with their jobs", options),
+                       define_work(options),
+                       define_redrive(options),
                        define_get(options),
                        define_put(options),
                        define_delete(options),
@@ -501,13 +507,14 @@ std::string mistake_among_flags(const Options& options) {
   return "--data-dir restores all topics; leave it out to restore one --topic into a running cluster";
 }
 
-// Of `lock KEY -- COMMAND` and `watch KEY -- COMMAND`, where the -- stands. For all else it is argc.
+// Returns the position of the -- in `lock`, `watch` and `work`, after which a program is named. Otherwise returns argc.
 int program_begins_at(int argc, char** argv) {
   const auto is_command = [](std::string_view word) { return command_called(word).has_value(); };
   char** const end = argv + argc;
   char** const command = std::find_if(argv + 1, end, is_command);
   const bool runs_program = command != end && (std::string_view(*command) == name_of(Command::lock) ||
-                                               std::string_view(*command) == name_of(Command::watch));
+                                               std::string_view(*command) == name_of(Command::watch) ||
+                                               std::string_view(*command) == name_of(Command::work));
   if (!runs_program) return argc;
   const auto is_dashes = [](std::string_view word) { return word == "--"; };
   return static_cast<int>(std::find_if(command, end, is_dashes) - argv);
@@ -522,9 +529,11 @@ ParsedOptions parse_options(int argc, char** argv) {
   for (int i = own_arguments + 1; i < argc; ++i) options.program.emplace_back(argv[i]);
   settings::Outcome outcome;
   parsed.exit_status = settings::read_command_line(define(options), own_arguments, argv, outcome);
-  const bool is_lock = outcome.command == name_of(Command::lock);
-  if (is_lock && parsed.exit_status.value_or(0) != 0 && own_arguments == argc)
-    std::fputs("bellwetherctl: put -- in front of the command: bellwetherctl lock KEY -- COMMAND\n", stderr);
+  const char* program_usage = outcome.command == name_of(Command::lock)   ? "lock KEY -- COMMAND"
+                              : outcome.command == name_of(Command::work) ? "work TOPIC -- COMMAND"
+                                                                          : nullptr;
+  if (program_usage != nullptr && parsed.exit_status.value_or(0) != 0 && own_arguments == argc)
+    std::fprintf(stderr, "bellwetherctl: put -- in front of the command: bellwetherctl %s\n", program_usage);
   if (parsed.exit_status.value_or(0) != 0)
     std::fputs(command_hint({argv + 1, argv + own_arguments}).c_str(), stderr);
   if (parsed.exit_status) return parsed;
@@ -534,8 +543,8 @@ ParsedOptions parse_options(int argc, char** argv) {
     std::fputs("bellwetherctl: a command needs a key: bellwetherctl watch KEY -- COMMAND\n", stderr);
     parsed.exit_status = 2;
   }
-  if (options.command == Command::lock && options.program.empty()) {
-    std::fputs("bellwetherctl: a command is required: bellwetherctl lock KEY -- COMMAND\n", stderr);
+  if (program_usage != nullptr && options.program.empty()) {
+    std::fprintf(stderr, "bellwetherctl: a command is required: bellwetherctl %s\n", program_usage);
     parsed.exit_status = 2;
   }
   if (const std::string mistake = mistake_among_flags(options); !mistake.empty()) {

@@ -34,6 +34,10 @@ enum class Command {
   readers,
   reader,
   transactions,
+  queue,
+  queues,
+  work,
+  redrive,
   get,
   put,
   erase,  // delete: a word of C++
@@ -175,12 +179,14 @@ struct Options {
   bool stale = false;                // get
   bool force = false;                // delete, deregister
   bool yes = false;                  // no question, and no doubt
-  std::vector<std::string> program;  // lock: what runs while it is held; watch: at each change
+  std::vector<std::string>
+      program;  // lock: what runs while it is held; watch: at each change; work: for each job
   std::chrono::milliseconds ttl{15'000};
   std::optional<std::chrono::milliseconds> wait;  // none: for as long as it takes
   std::optional<std::chrono::milliseconds> once_every;
   bool once = false;
   bool leaves_running = false;
+  std::uint32_t parallel = 1;  // work
 
   ServiceOptions service;  // register, deregister
 

@@ -16,13 +16,6 @@
 namespace bellwether::ctl {
 namespace {
 
-// A member sends an explanation in the place of a message that it cannot deliver.
-bool is_placeholder(const TopicMessage& message) {
-  return !message.own_time_ms && !message.key && message.value.value_or("").starts_with("This message ") &&
-         (message.value->ends_with("a client of Kafka can read it.") ||
-          message.value->starts_with("This message is in a batch that"));
-}
-
 class TopicExport {
  public:
   TopicExport(const Options& options, const TopicFacts& topic)

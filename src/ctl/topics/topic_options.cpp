@@ -138,6 +138,15 @@ settings::Flag part_flag(Options& options, std::string help) {
           .older_name = "--part"};
 }
 
+settings::Flag group_config_flag(Options& options) {
+  return {
+      .names = "--config",
+      .value = "NAME=VALUE",
+      .help = "set a group config by Kafka's name; NAME= restores its default; may be given several times",
+      .reader = into_configs(options.log.configs, "share.delivery.count.limit=3"),
+      .may_repeat = true};
+}
+
 settings::Reader into_reader(Options& options) {
   return {[&options](std::string_view text) -> Result<void> {
     if (!command::is_group_name(text)) {
@@ -221,12 +230,7 @@ settings::Command define_reader(Options& options) {
                          .help = "create a share group, for the workers of a queue",
                          .reader = settings::into_switch(options.log.is_share),
                          .needs = "--create"});
-  settings::Flag config{
-      .names = "--config",
-      .value = "NAME=VALUE",
-      .help = "set a group config by Kafka's name; NAME= restores its default; may be given several times",
-      .reader = into_configs(options.log.configs, "share.delivery.count.limit=3"),
-      .may_repeat = true};
+  settings::Flag config = group_config_flag(options);
   config.excludes = {"--topic", "--remove"};
   group.flags.push_back(std::move(config));
   group.flags.push_back({.names = "--remove",

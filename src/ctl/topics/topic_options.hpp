@@ -10,6 +10,7 @@ namespace bellwether::ctl {
 
 settings::Flag log_flag(Options& options, std::string help);
 settings::Flag part_flag(Options& options, std::string help);
+settings::Flag group_config_flag(Options& options);
 settings::Reader into_reader(Options& options);
 
 settings::Command define_log(Options& options);

@@ -1,0 +1,169 @@
+// bellwetherctl queue and queues (docs/queues.md).
+#include <algorithm>
+#include <nlohmann/json.hpp>
+#include <string>
+#include <utility>
+
+#include "base/printable.hpp"
+#include "client/offset_commits.hpp"
+#include "ctl/cluster/problems_view.hpp"
+#include "ctl/commands.hpp"
+#include "ctl/topics/queue_view.hpp"
+#include "ctl/topics/topic_commands.hpp"
+#include "protocol/group_configs.hpp"
+#include "settings/shell_word.hpp"
+
+namespace bellwether::ctl {
+namespace {
+
+using Json = nlohmann::json;
+
+// Each step looks first, so the command can be repeated after any failure.
+class QueueSetup {
+ public:
+  explicit QueueSetup(const Options& options)
+      : options_(options),
+        name_(log_name_in(options)),
+        path_(path_in(standard_words, client::path_of_group(name_))) {}
+
+  Result<void> run() {
+    return look_at_group()
+        .and_then([this] { return add_configs(); })
+        .and_then([this] { return add_dead_letter_topic(); })
+        .and_then([this] { return add_topic(name_, options_.log.parts, false); })
+        .and_then([this] { return add_starts(); });
+  }
+
+  const std::string& path() const { return path_; }
+  // Returns a line for each change.
+  const std::string& changes() const { return changes_; }
+  std::string config(std::string_view name) const { return configs_.value(std::string(name), ""); }
+
+ private:
+  Result<void> look_at_group() {
+    const auto response = ask_http(options_.members, options_.timeout, {.target = path_}, terms_about_logs());
+    const auto json = response.and_then(json_about_logs);
+    if (!json) {
+      const bool is_missing =
+          response && response->status == 404 && json.error().code != std::errc::not_supported;
+      return is_missing ? Result<void>() : tl::unexpected(json.error());
+    }
+    group_ = Json::parse(*json);
+    if (is_share_group(group_)) return {};
+    return failure(std::errc::file_exists, "there is a consumer group " + name_ +
+                                               "; give the queue another name, or remove that group");
+  }
+
+  Result<void> put_configs(const Json& edits) {
+    const Json body = {{"configs", edits}};
+    return ask_for_json(options_, {"PUT", path_, body.dump()}).map([this](const Json& group) {
+      configs_ = group.at("configs");
+    });
+  }
+
+  // Configs may exist before their group, and only a change without edits returns them then.
+  Result<void> add_configs() {
+    if (auto read = put_configs(Json::object()); !read) return read;
+    Json edits = {{offset_reset_config, "earliest"},
+                  {dead_letter_topic_config, name_ + ".dead"},
+                  {dead_letter_copy_config, "true"},
+                  {retry_backoff_config, "5000"},
+                  {worker_limit_config, "1"}};
+    for (const auto& known : configs_.items()) edits.erase(known.key());
+    for (const auto& [name, value] : options_.log.configs) {
+      edits[name] = value.empty() ? Json() : Json(value);
+      if (config(name) == value) edits.erase(name);
+    }
+    if (edits.empty()) return {};
+    if (group_.is_object()) {
+      for (const auto& edit : edits.items())
+        changes_ += "changed the config " + printable(edit.key()) + " of the group " + name_ + "\n";
+    }
+    return put_configs(edits);
+  }
+
+  Result<void> add_dead_letter_topic() {
+    const std::string topic = config(dead_letter_topic_config);
+    return topic.empty() ? Result<void>() : add_topic(topic, std::nullopt, true);
+  }
+
+  Result<void> add_topic(const std::string& topic, std::optional<std::uint32_t> partitions,
+                         bool takes_letters) {
+    const auto found = ask_about_topic(options_, topic);
+    if (!found && found.error().code != no_such_topic) return tl::unexpected(found.error());
+    Json change = Json::object();
+    if (!found || partitions.value_or(0) > found->partitions) change["parts"] = partitions.value_or(1);
+    const std::string allowance(dead_letter_allowance_config);
+    if (takes_letters &&
+        !(found && Json::parse(found->json).value("configs", Json::object()).contains(allowance)))
+      change["configs"][allowance] = "true";
+    if (change.empty()) return {};
+    return ask_about_topic(options_, topic, change.dump()).map([&](const TopicFacts& /*changed*/) {
+      changes_ += (found ? "changed the topic " : "created the topic ") + topic + "\n";
+    });
+  }
+
+  // With its starts the group counts the jobs that wait, and those that are lost, before any worker has run. A group
+  // with members cannot be reset, so its workers store the starts.
+  Result<void> add_starts() {
+    const std::string start = config(offset_reset_config);
+    const Json topics = group_.is_object() ? group_.at("topics") : Json::array();
+    const auto is_own = [this](const Json& topic) { return topic.at("topic") == name_; };
+    if (std::any_of(topics.begin(), topics.end(), is_own) ||
+        (group_.is_object() && group_.at("members") != 0))
+      return {};
+    Json reset = {{"type", "share"}, {"offset", start == "latest" ? "latest" : "earliest"}};
+    if (start.starts_with("by_duration")) {
+      const ShareSettings settings(std::string(offset_reset_config) + "=" + start + "\n");
+      reset = {{"type", "share"}, {"since", std::to_string(settings.start_ago_ms) + "ms"}};
+    }
+    return ask_for_json(options_, {"PUT", path_ + "/" + name_, reset.dump()})
+        .map([this](const Json& /*moved*/) {
+          changes_ +=
+              (group_.is_object() ? "added the topic to the share group " : "created the share group ") +
+              name_ + "\n";
+        });
+  }
+
+  const Options& options_;
+  const std::string name_;
+  const std::string path_;
+  // The group is null if it did not exist.
+  Json group_;
+  Json configs_;
+  std::string changes_;
+};
+
+}  // namespace
+
+int run_queue(const Options& options) {
+  QueueSetup setup(options);
+  const auto group = setup.run().and_then([&] { return ask_about_groups(options, setup.path()); });
+  if (!group) {
+    if (!options.json) print(setup.changes());
+    return not_done(group.error().what);
+  }
+  if (options.json) return print(group->dump(-1, ' ', true) + "\n");
+  const std::string name = log_name_in(options);
+  std::string text = setup.changes() + (setup.changes().empty() ? "" : "\n") + share_group_tables(*group);
+  if (setup.config(worker_limit_config) == "1") {
+    text +=
+        "\nEach worker takes one job at a time. For jobs that take less than a second, raise that limit:\n" +
+        ("  bellwetherctl queue " + settings::shell_word(name)) + " --config " +
+        std::string(worker_limit_config) + "=100\n";
+  }
+  return print(text + problems_of("group", name, options));
+}
+
+int run_queues(const Options& options) {
+  auto response = ask_about_groups(options, options.json ? "/v1/groups" : "/v1/readers");
+  if (!response) return not_done(response.error().what);
+  if (options.json) {
+    std::erase_if(response->at("groups").get_ref<Json::array_t&>(), std::not_fn(is_share_group));
+    return print(response->dump(-1, ' ', true) + "\n");
+  }
+  const std::string table = share_groups_table(response->at("readers"));
+  return print(table.empty() ? "there are no queues; bellwetherctl queue NAME creates one\n" : table);
+}
+
+}  // namespace bellwether::ctl

@@ -1,0 +1,69 @@
+#include "ctl/queues/queue_options.hpp"
+
+#include <utility>
+
+#include "ctl/common_flags.hpp"
+#include "ctl/topics/topic_options.hpp"
+#include "protocol/limits.hpp"
+#include "settings/readers.hpp"
+
+namespace bellwether::ctl {
+
+settings::Command define_queue(Options& options) {
+  auto queue =
+      talking(Command::queue, "create a work queue with retries and dead letters, or show it", options);
+  queue.flags.push_back({.names = "NAME",
+                         .help = "the name of its topic and of its share group",
+                         .reader = settings::into_log(options.log.name),
+                         .is_required = true});
+  queue.flags.push_back({.names = "--partitions",
+                         .value = "N",
+                         .usual = "1",
+                         .help = "create the topic with N partitions, or increase their number to N",
+                         .reader = settings::into_whole_number(options.log.parts, 1, limits::log_parts_max)});
+  queue.flags.push_back(group_config_flag(options));
+  queue.footer =
+      "The command adds only what is missing: the topics NAME and NAME.dead, the group and its configs.\n"
+      "  bellwetherctl queue emails --config share.delivery.count.limit=10";
+  return queue;
+}
+
+settings::Command define_work(Options& options) {
+  constexpr std::uint32_t parallel_max = 256;
+  auto work = talking(Command::work, "run a command for each job of a queue: work TOPIC -- COMMAND", options);
+  work.flags.push_back({.names = "TOPIC",
+                        .help = "the topic that has the jobs",
+                        .reader = settings::into_log(options.log.name),
+                        .is_required = true});
+  work.flags.push_back({.names = "--group",
+                        .value = "NAME",
+                        .help = "the share group (default: the topic's name)",
+                        .reader = into_reader(options)});
+  work.flags.push_back({.names = "--parallel",
+                        .value = "N",
+                        .usual = "1",
+                        .help = "run up to N jobs at once",
+                        .reader = settings::into_whole_number(options.parallel, 1, parallel_max)});
+  work.footer =
+      "The command gets the job on its standard input. Status 0 accepts the job, 65 rejects it, and any\n"
+      "other status has it retried. After SIGTERM the running jobs are finished.\n"
+      "  bellwetherctl work emails --parallel 4 -- ./send-mail";
+  return work;
+}
+
+settings::Command define_redrive(Options& options) {
+  auto redrive =
+      talking(Command::redrive, "run a queue's failed jobs again, from their dead letters", options);
+  redrive.flags.push_back(
+      {.names = "GROUP", .help = "the share group", .reader = into_reader(options), .is_required = true});
+  redrive.flags.push_back({.names = "--limit",
+                           .value = "N",
+                           .help = "stop after N dead letters",
+                           .reader = settings::into_whole_number(options.limit)});
+  redrive.flags.push_back({.names = "--dry-run",
+                           .help = "count the jobs, but change nothing",
+                           .reader = settings::into_switch(options.log.dry_run)});
+  return redrive;
+}
+
+}  // namespace bellwether::ctl

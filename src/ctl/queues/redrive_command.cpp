@@ -1,0 +1,252 @@
+// bellwetherctl redrive: appends the jobs of a group's dead letters to their partitions again (docs/queue-reference.md).
+// It commits after the appends, so a crash may duplicate jobs, and never loses one.
+#include <algorithm>
+#include <map>
+#include <nlohmann/json.hpp>
+#include <optional>
+#include <string>
+
+#include "base/parse_integer.hpp"
+#include "base/printable.hpp"
+#include "base/random_name.hpp"
+#include "base/wall_clock.hpp"
+#include "client/offset_commits.hpp"
+#include "client/tail.hpp"
+#include "ctl/commands.hpp"
+#include "ctl/complete.hpp"
+#include "ctl/progress_line.hpp"
+#include "ctl/topics/queue_view.hpp"
+#include "ctl/topics/topic_commands.hpp"
+#include "ctl/topics/topic_file.hpp"
+#include "ctl/topics/topic_writer.hpp"
+#include "protocol/group_configs.hpp"
+
+namespace bellwether::ctl {
+namespace {
+
+using Json = nlohmann::json;
+
+constexpr std::string_view letter_header_prefix = "__dlq.errors.";
+
+std::string_view error_header(const TopicMessage& letter, std::string_view name) {
+  const std::string full = std::string(letter_header_prefix).append(name);
+  const auto found = std::ranges::find(letter.headers, full, &TopicMessage::Header::name);
+  return found == letter.headers.end() ? std::string_view() : found->value.value_or("");
+}
+
+// Returns the group's entry for the topic, or null.
+Json topic_in(const Json& group, const std::string& topic) {
+  for (const Json& each : group.at("topics")) {
+    if (each.at("topic") == topic) return each;
+  }
+  return {};
+}
+
+// Returns the messages that one packet brings from this offset on, which are none at the partition's end.
+Result<LogMessages> read_page(const Options& options, const std::string& topic, std::uint32_t partition,
+                              Offset offset, std::uint64_t limit) {
+  client::TailOptions terms;
+  // A group that reads uncommitted records may have failed such a job.
+  terms.log = {topic, partition, ReadFrom{ReadFrom::Kind::offset, offset}, {}, true};
+  terms.limit = limit;
+  LogMessages page;
+  client::Tail::Events events;
+  events.on_log_messages = [&page](const LogMessages& messages) { return page = messages, false; };
+  asio::io_context io(1);
+  client::Tail tail(client::Members(options.members), terms, random_number(), events);
+  return complete(io, tail.run(options.timeout)).map([&page](Offset /*next*/) { return page; });
+}
+
+class Redrive {
+ public:
+  Redrive(const Options& options, Json group, std::string letters)
+      : options_(options),
+        name_(options.log.reader),
+        group_(std::move(group)),
+        letters_(std::move(letters)),
+        commits_path_(
+            path_in(standard_words, client::path_of_group(name_ + std::string(redrive_group_suffix)))) {}
+
+  Result<void> run() {
+    const auto topic = ask_about_topic(options_, letters_);
+    if (!topic) return tl::unexpected(topic.error());
+    letters_id_ = topic->id;
+    const auto committed = committed_offsets();
+    if (!committed) return tl::unexpected(committed.error());
+    // The ends are taken now, so a job that fails again at once is left to the next run.
+    const Json partitions = Json::parse(topic->json).at("offsets");
+    for (std::uint32_t partition = 0; partition < partitions.size(); ++partition) {
+      const Offset from = std::max(partitions[partition].at("first").get<Offset>(),
+                                   committed->contains(partition) ? committed->at(partition) : 0);
+      if (auto done = redrive(partition, from, partitions[partition].at("next")); !done) return done;
+    }
+    return {};
+  }
+
+  std::uint64_t jobs() const { return jobs_; }
+  std::uint64_t gone() const { return gone_; }
+
+ private:
+  struct Target {
+    // The list has the bounds of each partition, and is empty if the group does not have the topic any more.
+    Json partitions = Json::array();
+    std::unique_ptr<TopicWriter> writer = {};
+  };
+
+  Result<std::map<std::uint32_t, Offset>> committed_offsets() const {
+    std::map<std::uint32_t, Offset> offsets;
+    const auto response =
+        ask_http(options_.members, options_.timeout, {.target = commits_path_}, terms_about_logs());
+    if (response && response->status == 404) return offsets;
+    return response.and_then(json_about_logs).map([&](const std::string& json) {
+      if (const Json topic = topic_in(Json::parse(json), letters_); topic.is_object()) {
+        for (const Json& row : topic.at("offsets")) offsets[row.at("partition")] = row.at("offset");
+      }
+      return offsets;
+    });
+  }
+
+  Result<void> commit(std::uint32_t partition, Offset next) const {
+    if (options_.log.dry_run) return {};
+    const Json body = {{"partition", partition}, {"offset", next}, {"topic_id", number(letters_id_)}};
+    return ask_http(options_.members, options_.timeout, {"PUT", commits_path_ + "/" + letters_, body.dump()},
+                    terms_about_logs(), Retry::writes_too)
+        .and_then(json_about_logs)
+        .map([](const std::string& /*json*/) {});
+  }
+
+  bool is_at_limit() const { return options_.limit && jobs_ + gone_ >= *options_.limit; }
+
+  Result<void> redrive(std::uint32_t partition, Offset next, Offset end) {
+    if (next >= end || is_at_limit()) return {};
+    // A commit that is refused has to show before any job is appended, or each run would duplicate the jobs.
+    Result<void> outcome = commit(partition, next);
+    for (const Offset first = next; outcome && next < end && !is_at_limit();) {
+      const auto page = read_page(options_, letters_, partition, next, end - next);
+      if (!page) return tl::unexpected(page.error());
+      if (page->runs.empty()) next = end;
+      for_each_log_message(*page, [&](const Stamp& stamp, const TopicMessage& letter) {
+        if (!outcome || is_at_limit()) return;
+        if (stamp.offset < end && error_header(letter, "group") == name_) outcome = take(stamp, letter);
+        if (outcome) next = std::min(stamp.offset + 1, end);
+      });
+      const Result<void> saved = flush().and_then([&] { return commit(partition, next); });
+      if (outcome) outcome = saved;
+      progress_.show_messages(next - first, end - first);
+    }
+    return outcome;
+  }
+
+  Result<void> flush() {
+    for (auto& [topic, target] : targets_) {
+      if (auto flushed = target.writer ? target.writer->flush() : Result<void>(); !flushed) return flushed;
+    }
+    return {};
+  }
+
+  // Anybody who may append to the dead-letter topic can write such headers, so only the group's own topics get jobs.
+  Result<Target*> target_of(const std::string& topic) {
+    if (const auto known = targets_.find(topic); known != targets_.end()) return &known->second;
+    if (topic_in(group_, topic).is_null()) return &targets_[topic];
+    return ask_about_topic(options_, topic).map([&](const TopicFacts& facts) {
+      warn_of_other_groups(topic);
+      Target& target = targets_[topic];
+      target.partitions = Json::parse(facts.json).at("offsets");
+      if (!options_.log.dry_run)
+        target.writer = std::make_unique<TopicWriter>(options_, topic, facts.partitions);
+      return &target;
+    });
+  }
+
+  void warn_of_other_groups(const std::string& topic) const {
+    constexpr std::size_t named_max = 5;
+    const auto all = ask_for_json(options_, {.target = "/v1/groups"});
+    std::string names;
+    std::size_t count = 0;
+    for (const Json& group : all ? all->at("groups") : Json::array()) {
+      if (group.at("name") != name_ && topic_in(group, topic).is_object() && ++count <= named_max)
+        names += (names.empty() ? "" : ", ") + cell(group, "name");
+    }
+    if (count > named_max) names += " and " + std::to_string(count - named_max) + " more";
+    if (count > 0) warn("other groups read " + topic + ", and get these jobs again too: " + names);
+  }
+
+  Result<void> take(const Stamp& stamp, const TopicMessage& letter) {
+    const std::string topic(error_header(letter, "topic"));
+    const auto partition = parse_integer<std::uint32_t>(error_header(letter, "partition"));
+    const auto offset = parse_integer<Offset>(error_header(letter, "offset"));
+    const auto target = target_of(topic);
+    if (!target) return tl::unexpected(target.error());
+    const auto skip = [&](const char* why) {
+      ++gone_;
+      warn("the job at offset " + printable(error_header(letter, "offset")) + " of partition " +
+           printable(error_header(letter, "partition")) + " of " + printable(topic) + " is left out: " + why);
+      return Result<void>();
+    };
+    if (!partition || !offset || *partition >= (*target)->partitions.size())
+      return skip("the group does not have that partition");
+    if (letter.key || letter.value) return append(**target, *partition, letter);
+
+    constexpr const char* is_deleted = "its dead letter has no copy, and the original was deleted";
+    const Json& bounds = (*target)->partitions[*partition];
+    if (*offset < bounds.at("first") || *offset >= bounds.at("next")) return skip(is_deleted);
+    const auto page = read_page(options_, topic, *partition, *offset, 1);
+    if (!page) return tl::unexpected(page.error());
+    std::optional<Result<void>> outcome;
+    for_each_log_message(*page, [&](const Stamp& found, const TopicMessage& original) {
+      // A message that is younger than the letter belongs to a later topic of the same name.
+      if (found.offset != *offset || found.time_ms > stamp.time_ms) return;
+      outcome = page->runs.front().is_detailed && is_placeholder(original)
+                    ? skip("it is too large or unreadable")
+                    : append(**target, *partition, original);
+    });
+    return outcome ? *outcome : skip(is_deleted);
+  }
+
+  Result<void> append(const Target& target, std::uint32_t partition, const TopicMessage& job) {
+    records::Message message{job.key, job.value, {}, static_cast<std::int64_t>(wall_clock_ms())};
+    for (const auto& [name, value] : job.headers) {
+      if (!name.starts_with(letter_header_prefix)) message.headers.push_back({name, value});
+    }
+    return (target.writer ? target.writer->add(partition, message) : Result<void>()).map([this] { ++jobs_; });
+  }
+
+  const Options& options_;
+  const std::string name_;
+  const Json group_;
+  const std::string letters_;
+  const std::string commits_path_;
+  TopicId letters_id_ = no_log_id;
+  std::map<std::string, Target> targets_;
+  std::uint64_t jobs_ = 0;
+  std::uint64_t gone_ = 0;
+  ProgressLine progress_{"reading dead letters"};
+};
+
+}  // namespace
+
+int run_redrive(const Options& options) {
+  const std::string name = printable(options.log.reader);
+  const auto group =
+      ask_for_json(options, {.target = path_in(standard_words, client::path_of_group(options.log.reader))});
+  if (!group) return not_done(group.error().what);
+  if (!is_share_group(*group)) return not_done(name + " is a consumer group, which has no dead letters");
+  const std::string letters =
+      group->value("configs", Json::object()).value(std::string(dead_letter_topic_config), "");
+  if (letters.empty()) return not_done("the group " + name + " has no dead-letter topic");
+  std::optional<Redrive> redrive(std::in_place, options, *group, letters);
+  const Result<void> done = redrive->run();
+  const std::uint64_t jobs = redrive->jobs();
+  const std::uint64_t gone = redrive->gone();
+  // The line of progress has to go before the result is printed.
+  redrive.reset();
+  if (!done)
+    return not_done("the redrive is incomplete, and another run goes on with it: " + done.error().what);
+  const Json summary = {{"redriven", jobs}, {"left_out", gone}, {"dry_run", options.log.dry_run}};
+  const std::string words = (options.log.dry_run ? "would redrive " : "redrove ") + std::to_string(jobs) +
+                            (jobs == 1 ? " job" : " jobs") + " of " + name +
+                            (gone > 0 ? "; left out: " + std::to_string(gone) : "");
+  return std::max(print((options.json ? summary.dump() : words) + "\n"), gone > 0 ? 1 : 0);
+}
+
+}  // namespace bellwether::ctl
