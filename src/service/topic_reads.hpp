@@ -13,6 +13,7 @@
 
 #include "base/lifetime.hpp"
 #include "protocol/stored_batch.hpp"
+#include "protocol/timestamp_filter.hpp"
 #include "protocol/topic_ids.hpp"
 
 namespace bellwether::service {
@@ -52,6 +53,8 @@ struct ReadPosition {
   // The partition's first batch is returned even if it is larger.
   std::size_t bytes_max = std::numeric_limits<std::size_t>::max();
   Isolation isolation = Isolation::committed;
+  // With a filter, the read may pass over batches as over a gap, and may thus return none before the partition's end.
+  TimestampFilter timestamps = {};
 };
 
 // A read returns its first batch whatever the limits say, and it may return less than they allow.

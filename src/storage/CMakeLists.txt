@@ -15,12 +15,12 @@ bellwether_layer(storage
     files/file_handle.cpp files/file_names.cpp files/file_removal.cpp files/file_window.cpp files/folder.cpp files/job_thread.cpp
     files/log_error.cpp files/posix_disk.cpp files/posix_folder.cpp files/private_directory.cpp files/scratch_directory.cpp
     files/side_file.cpp files/staged_file.cpp
-    format/batch_encoder.cpp format/log_format.cpp format/segment_format.cpp
+    format/batch_encoder.cpp format/log_format.cpp format/segment_format.cpp format/timestamp_index.cpp
     reading/archive_read.cpp reading/entry_reader.cpp reading/batch_picker.cpp reading/partition_finder.cpp reading/partition_reader.cpp
     reading/reader_pool.cpp reading/record_reader.cpp reading/segment_files.cpp reading/segment_indexes.cpp
-    reading/segment_repairs.cpp
+    reading/segment_repairs.cpp reading/timestamp_skips.cpp
     recovery/doubt.cpp recovery/forced_reset.cpp recovery/inspection.cpp recovery/log_end.cpp recovery/log_opening.cpp
     recovery/recovery.cpp recovery/recovery_after_damage.cpp recovery/salvage.cpp recovery/unplaced_entries.cpp recovery/vouching.cpp
-  DEPENDS replication state protocol base
+  DEPENDS replication state records protocol base
   LIBRARIES Threads::Threads)
 target_link_libraries(storage PRIVATE nlohmann_json::nlohmann_json)  # the files beside the log alone

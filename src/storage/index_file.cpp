@@ -14,7 +14,8 @@ namespace {
 
 constexpr std::string_view index_magic = "BELLWIDX";
 constexpr std::string_view index_suffix = ".index";
-constexpr std::uint32_t index_version = 3;
+constexpr std::uint32_t index_version = 4;
+constexpr std::uint32_t version_without_timestamps = 3;
 constexpr std::uint32_t version_without_parts = 1;
 constexpr std::size_t point_bytes = 32;
 constexpr std::size_t unread_run_bytes = 16;
@@ -145,8 +146,21 @@ Result<IndexFront> decode_index_front(const SegmentHeader& segment, std::span<co
     front.lines.push_back(line);
     list_at += line.list_bytes();
   }
-  if (list_at != file_bytes) return broken(segment, "its size differs from its header");
+  front.index.parts().put_timestamps(std::nullopt);
+  front.timestamps_at = list_at;
+  front.timestamps_bytes = load_little_endian<std::uint64_t>(bytes.data() + 40);
+  front.timestamps_sum = load_little_endian<std::uint64_t>(bytes.data() + 48);
+  if (list_at > file_bytes || front.timestamps_bytes != file_bytes - list_at)
+    return broken(segment, "its size differs from its header");
   return front;
+}
+
+Result<TimestampIndex> decode_timestamps(const SegmentHeader& segment, const IndexFront& front,
+                                         std::span<const std::byte> bytes) {
+  auto timestamps =
+      sum_of_list(segment, bytes) == front.timestamps_sum ? TimestampIndex::decode(bytes) : std::nullopt;
+  if (!timestamps) return broken(segment, "its timestamps fail their checksum");
+  return *std::move(timestamps);
 }
 
 Result<std::vector<PartPoint>> decode_part_list(const SegmentHeader& segment, const PartLine& line,
@@ -205,14 +219,20 @@ std::vector<std::byte> encode_index(const SegmentHeader& segment, const SegmentI
       .points = index.points().size(), .parts = parts.lists().size(), .unread = parts.unread().size()};
   std::size_t lists_bytes = 0;
   for (const auto& [part, list] : parts.lists()) lists_bytes += part_point_bytes * list.size();
-  std::vector<std::byte> bytes(counts.bytes() + lists_bytes);
+  const std::string encoded_timestamps = parts.timestamps() ? parts.timestamps()->encode() : "";
+  const auto timestamps = std::as_bytes(std::span(encoded_timestamps));
+  std::vector<std::byte> bytes(counts.bytes() + lists_bytes + timestamps.size());
   std::byte* at = bytes.data() + index_magic.size();
-  put_field(at, parts.is_empty() ? version_without_parts : index_version);
+  const std::uint32_t older_version = parts.is_empty() ? version_without_parts : version_without_timestamps;
+  put_field(at, timestamps.empty() ? older_version : index_version);
   put_field(at, static_cast<std::uint32_t>(counts.points));
   put_field(at, static_cast<std::uint64_t>(segment.file));
   put_field(at, segment.number);
   put_field(at, static_cast<std::uint32_t>(counts.parts));
   put_field(at, static_cast<std::uint32_t>(counts.unread));
+  put_field(at, std::uint64_t{timestamps.size()});
+  put_field(at, timestamps.empty() ? std::uint64_t{0} : sum_of_list(segment, timestamps));
+  std::ranges::copy(timestamps, bytes.data() + counts.bytes() + lists_bytes);
   at = bytes.data() + side_header_bytes;
   for (const IndexPoint& point : index.points()) {
     put_field(at, point.index);
@@ -236,6 +256,11 @@ Result<SegmentIndex> decode_index(const SegmentHeader& segment, std::span<const 
     auto list = decode_part_list(segment, line, bytes.subspan(line.list_at, line.list_bytes()));
     if (!list) return tl::unexpected(std::move(list.error()));
     front->index.parts().put_list(line.part, *std::move(list));
+  }
+  if (front->timestamps_bytes > 0) {
+    auto timestamps = decode_timestamps(segment, *front, bytes.subspan(front->timestamps_at));
+    if (!timestamps) return tl::unexpected(std::move(timestamps.error()));
+    front->index.parts().put_timestamps(*std::move(timestamps));
   }
   return std::move(front->index);
 }
@@ -271,6 +296,15 @@ Result<std::vector<PartPoint>> read_part_list(Folder& folder, const SegmentHeade
   std::vector<std::byte> bytes(line.list_bytes());
   if (const auto read = (*disk)->read(line.list_at, bytes); !read) return tl::unexpected(read.error());
   return decode_part_list(segment, line, bytes);
+}
+
+Result<TimestampIndex> read_timestamps(Folder& folder, const SegmentHeader& segment,
+                                       const IndexFront& front) {
+  const auto disk = folder.open(index_name(segment.number));
+  if (!disk) return tl::unexpected(disk.error());
+  std::vector<std::byte> bytes(front.timestamps_bytes);
+  if (const auto read = (*disk)->read(front.timestamps_at, bytes); !read) return tl::unexpected(read.error());
+  return decode_timestamps(segment, front, bytes);
 }
 
 }  // namespace bellwether::storage

@@ -3,7 +3,8 @@
 //
 // Format, little-endian:
 //    0  "BELLWIDX"   8  u32 version   12  u32 points   16  u64 file id and   24  u64 number of the segment
-//   32  u32 parts   36  u32 unread runs   40  16 bytes reserved (0)   56  u64 sum: XXH3-64, seed 0, of all else of the front
+//   32  u32 parts   36  u32 unread runs   40  u64 bytes of the timestamps   48  u64 their XXH3-64, seeded with the file id
+//   56  u64 sum: XXH3-64, seed 0, of all else of the front
 //   64  the points, 32 bytes each: u64 entry index, u64 position, u64 offset, u64 time in ms
 //       the unread runs, 16 bytes each: u64 first entry, u64 the entry behind the last one
 //       a line for each part, ascending, 48 bytes: u32 part, u32 points, u64 first entry, u64 the entry behind the last one,
@@ -11,7 +12,8 @@
 // That is the front. The parts' lists follow in the order of their lines, so that a reader takes only the one that it needs. A point
 // of a list has 49 bytes: u64 entry index, u64 position, u64 offset, u32 messages, u32 bytes, u8 kind, u64 time in ms, u64 sum.
 // In version 2 it lacks the last three fields, and always leads to an entry.
-// An index without parts and unread runs has version 1, and is what older releases write.
+// In version 4 the timestamps (timestamp_index.hpp) end the file. An index without them has version 3, or version 1 if it has
+// neither parts nor unread runs.
 // Errors:  a file that cannot be written; one that is not as it was written.
 // Threads: none of its own.
 #pragma once
@@ -58,6 +60,10 @@ struct PartLine {
 struct IndexFront {
   SegmentIndex index;           // without the parts' lists
   std::vector<PartLine> lines;  // ascending by part
+  // The file has the timestamps here. Their size is 0 if it has none.
+  std::uint64_t timestamps_at = 0;
+  std::uint64_t timestamps_bytes = 0;
+  std::uint64_t timestamps_sum = 0;
 };
 
 // Returns the lines of these lists, without their sums and places.
@@ -65,5 +71,6 @@ std::vector<PartLine> lines_of(const PartIndex& parts);
 Result<IndexFront> read_index_front(Folder& folder, const SegmentHeader& segment);
 Result<std::vector<PartPoint>> read_part_list(Folder& folder, const SegmentHeader& segment,
                                               const PartLine& line);
+Result<TimestampIndex> read_timestamps(Folder& folder, const SegmentHeader& segment, const IndexFront& front);
 
 }  // namespace bellwether::storage

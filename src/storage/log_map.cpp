@@ -322,4 +322,13 @@ std::optional<PartFinding> LogMap::find_in_newest(std::uint64_t segment, const P
   return newest_.parts().find(query);
 }
 
+std::optional<Index> LogMap::candidate_in_newest(std::uint64_t segment, PartitionId partition, Index from,
+                                                 const TimestampFilter& filter) const {
+  const std::scoped_lock lock(mutex_);
+  if (segments_.back().header.number != segment) return std::nullopt;
+  const std::optional<TimestampIndex>& timestamps = newest_.parts().timestamps();
+  return timestamps ? timestamps->first_candidate(partition, from, filter).value_or(SegmentIndex::no_end)
+                    : from;
+}
+
 }  // namespace bellwether::storage

@@ -93,6 +93,10 @@ class LogMap {
   SegmentIndex newest_index() const;
   // Returns nullopt if the segment of that number is not the newest one.
   std::optional<PartFinding> find_in_newest(std::uint64_t segment, const PartQuery& query) const;
+  // Returns the partition's first entry from `from` on that may pass the filter, or no_end. Returns nullopt if the
+  // segment of that number is not the newest one.
+  std::optional<Index> candidate_in_newest(std::uint64_t segment, PartitionId partition, Index from,
+                                           const TimestampFilter& filter) const;
 
  private:
   void note_time(const Entry& entry);

@@ -53,6 +53,7 @@ void PartIndex::append_batches(Index index, const Entry& entry, std::uint64_t po
 void PartIndex::append(Index index, const Entry& entry, std::uint64_t position) {
   const auto* batch = std::get_if<Batch>(&entry.content);
   if (batch == nullptr) return;
+  if (timestamps_) timestamps_->add(index, entry, position);
   if (lists_batches(entry, *batch)) return append_batches(index, entry, position);
   for (const Group& group : batch->groups) {
     if (group.part == messages_part || group.count == 0) continue;
@@ -72,6 +73,7 @@ void PartIndex::append(Index index, const Entry& entry, std::uint64_t position) 
 
 void PartIndex::append_unread(const EntryRun& entries) {
   if (entries.first >= entries.end) return;
+  timestamps_.reset();
   if (!unread_.empty() && unread_.back().end == entries.first) {
     unread_.back().end = entries.end;
   } else {
@@ -82,6 +84,7 @@ void PartIndex::append_unread(const EntryRun& entries) {
 void PartIndex::truncate(Index from) {
   while (!unread_.empty() && unread_.back().first >= from) unread_.pop_back();
   if (!unread_.empty()) unread_.back().end = std::min(unread_.back().end, from);
+  if (timestamps_) timestamps_->truncate(from);
   if (last_ < from) return;
   for (auto& [partition, list] : lists_) {
     while (!list.empty() && list.back().index >= from) list.pop_back();

@@ -1,5 +1,5 @@
 // storage/part_index.hpp: lists, for each partition, the entries of one segment that have its messages. The topic `messages` has no
-// list: its offsets are in the points of the SegmentIndex.
+// list: its offsets are in the points of the SegmentIndex. The records' timestamps are indexed for all topics.
 // Bounds:  56 bytes for each entry and partition, or for each batch if these have 1 KiB on average.
 // Threads: none, no lock.
 #pragma once
@@ -8,10 +8,12 @@
 #include <cstdint>
 #include <optional>
 #include <unordered_map>
+#include <utility>
 #include <vector>
 
 #include "protocol/entry.hpp"
 #include "protocol/topic_ids.hpp"
+#include "storage/format/timestamp_index.hpp"
 
 namespace bellwether::storage {
 
@@ -77,12 +79,16 @@ class PartIndex {
   const std::vector<EntryRun>& unread() const { return unread_; }
   // For an index that is read from its file, list by list. The list is not empty.
   void put_list(PartitionId partition, std::vector<PartPoint> list);
+  // Returns nullopt if some entries could not be read, or if the index is from a file that lacks the timestamps.
+  const std::optional<TimestampIndex>& timestamps() const { return timestamps_; }
+  void put_timestamps(std::optional<TimestampIndex> timestamps) { timestamps_ = std::move(timestamps); }
 
  private:
   void append_batches(Index index, const Entry& entry, std::uint64_t position);
 
   Lists lists_;
   std::vector<EntryRun> unread_;
+  std::optional<TimestampIndex> timestamps_ = TimestampIndex();
   Index last_ = 0;  // no list has a later entry
 };
 

@@ -18,7 +18,7 @@ MAY_INCLUDE = {
     "state": {"base", "protocol"},
     "compaction": {"base", "protocol", "records", "state"},
     "replication": {"base", "protocol", "records", "election", "state"},
-    "storage": {"base", "protocol", "state", "replication"},
+    "storage": {"base", "protocol", "records", "state", "replication"},
     "backup": {"base", "protocol", "records", "state", "replication", "storage"},
     "transport": {"base", "access", "protocol", "codec"},
     "settings": {"base", "access", "protocol", "codec", "transport"},

@@ -33,9 +33,10 @@ constexpr std::chrono::milliseconds fetch_memory_timeout{5'000};
 constexpr std::size_t fetch_cache_bytes_max = 16 * 1024 * 1024;
 // More consumers than this keep the reader threads busy without reading ahead (KA16).
 constexpr std::size_t reads_ahead_max = 4;
-// After this many reads, a search by timestamp skips the entries that precede its timestamp by more than the
-// second limit (KA13). Kafka refuses records further in the future (`log.message.timestamp.after.max.ms`).
-constexpr std::size_t time_search_reads_max = 32;
+// No index has the timestamps in the files of older releases. After this many reads, a search skips such batches if
+// they were appended more than the second limit before its timestamp (KA13). Kafka refuses records further in the
+// future (`log.message.timestamp.after.max.ms`).
+constexpr std::size_t unindexed_reads_max = 32;
 constexpr std::int64_t timestamp_ahead_ms_max = 3'600'000;
 // Java clients close idle connections after 9 minutes, and cope badly if the broker closes them first.
 constexpr std::chrono::milliseconds idle_timeout{600'000};

@@ -16,7 +16,8 @@ class LastRead {
   void remember(const service::ReadPosition& from, bool has_runs, const service::ReadResult& read,
                 std::size_t bytes) {
     const service::PartitionResult& partition = read.partitions.front();
-    if (read.batches.empty() || partition.error != service::ReadError::none ||
+    // A filter may have omitted batches that other reads need.
+    if (from.timestamps.is_set() || read.batches.empty() || partition.error != service::ReadError::none ||
         partition.next != partition.bounds.end(from.isolation))
       return;
     from_ = from;

@@ -177,8 +177,12 @@ PartitionReads::Plan PartitionReads::plan_of(const std::vector<service::ReadPosi
         from.isolation == service::Isolation::committed)
       plan.filters.emplace(id, partition->aborts_end);
     if (plan.wants.empty()) plan.wants.reserve(partitions.size() - at);
-    plan.wants.push_back(
-        {.partition = id, .offset = first, .until = end, .bytes_left = from.bytes_max, .request = at});
+    plan.wants.push_back({.partition = id,
+                          .offset = first,
+                          .until = end,
+                          .bytes_left = from.bytes_max,
+                          .request = at,
+                          .timestamps = from.timestamps});
     plan.needs_disk = plan.needs_disk || first < engine_.cache().first_offset(id).value_or(end);
   }
   return plan;

@@ -29,6 +29,7 @@ Result<void> PackedWriter::add(const StoredBatch& batch) {
   listed.line.add(batch.offset, batch.count, batch.bytes.size(), packed_header_bytes);
   note_in_list(listed.blocks, {file_.bytes, batch.next(), batch.time_ms});
   note_in_list(blocks_, {file_.bytes, batch.index, batch.time_ms});
+  timestamps_.add(batch, file_.bytes);
   file_.latest_ms = std::max(file_.latest_ms, batch.time_ms);
   if (file_.first_ms == 0 && batch.copied_ms == 0) file_.first_ms = batch.time_ms;
   return {};
@@ -52,6 +53,7 @@ Result<PackedFile> PackedWriter::finish(Index to) {
   }
   file_.usage_at = file_.bytes;
   if (written) written = write_section(encode_usage(usage));
+  if (written) written = write_section(timestamps_.encode());
   if (written) written = staged_->sync();
   if (!written) return tl::unexpected(std::move(written.error()));
   staged_->disk().drop_cached();
@@ -93,6 +95,14 @@ Result<Bytes> PackedReader::section(std::uint64_t position) {
 }
 
 Result<Usage> PackedReader::usage() { return section(file_.usage_at).and_then(decode_usage); }
+
+Result<std::optional<TimestampIndex>> PackedReader::timestamps() {
+  const auto usage_section = section(file_.usage_at);
+  if (!usage_section) return tl::unexpected(usage_section.error());
+  const std::uint64_t position = file_.usage_at + usage_section->size() + section_overhead_bytes;
+  if (position >= file_.bytes) return std::nullopt;
+  return section(position).map([](const Bytes& body) { return TimestampIndex::decode(body.span()); });
+}
 
 Result<std::vector<BlockRef>> PackedReader::list(std::uint64_t position) {
   return section(position).map([](const Bytes& body) {

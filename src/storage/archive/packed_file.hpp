@@ -1,8 +1,9 @@
 // storage/archive/packed_file.hpp: an immutable file of batches in the log's order. It consists of sections:
 //
-//   [block] [block] ... [list of all blocks] [list of a partition's blocks] ... [usage]
+//   [block] [block] ... [list of all blocks] [list of a partition's blocks] ... [usage] [timestamps]
 //
-// The blocks alone suffice to rewrite the file. docs/internals/retention.md has the format.
+// The blocks alone suffice to rewrite the file. Older releases neither write nor read the timestamps.
+// docs/internals/retention.md has the format.
 // Threads: one for each writer or reader.
 #pragma once
 
@@ -16,6 +17,7 @@
 #include "storage/archive/chunk.hpp"
 #include "storage/archive/usage.hpp"
 #include "storage/files/staged_file.hpp"
+#include "storage/format/timestamp_index.hpp"
 
 namespace bellwether::storage {
 
@@ -78,6 +80,7 @@ class PackedWriter {
   FieldWriter block_;
   std::vector<BlockRef> blocks_;
   std::map<PartitionId, Listed> partitions_;
+  TimestampIndex timestamps_;
 };
 
 class PackedReader {
@@ -91,6 +94,8 @@ class PackedReader {
 
   const PackedFile& file() const { return file_; }
   Result<Usage> usage();
+  // Returns nullopt if the file has no timestamps.
+  Result<std::optional<TimestampIndex>> timestamps();
   Result<std::vector<BlockRef>> list(std::uint64_t position);
   Result<Block> block(std::uint64_t position);
   // Returns the batches of whole entries after `from` and up to `to`, about `bytes_max` of them, or fewer before

@@ -11,6 +11,7 @@
 
 #include "protocol/entry.hpp"
 #include "protocol/stored_batch.hpp"
+#include "protocol/timestamp_filter.hpp"
 
 namespace bellwether::storage {
 
@@ -27,6 +28,8 @@ struct WantedPartition {
   State state = State::open;
   // The batches of later entries are skipped, too.
   std::uint64_t until_ms = UINT64_MAX;
+  // A read from the disk begins with the first batch that its indexes cannot exclude.
+  TimestampFilter timestamps = {};
 
   bool wants_more() const { return state == State::open && offset < until; }
 };

@@ -42,6 +42,7 @@ class PartitionReader::Read {
         finder_(reader.finder_),
         archive_(reader.archive_),
         usages_(reader.usages_),
+        bounds_(reader.bounds_),
         picker_(std::move(picker)),
         end_(end) {}
 
@@ -95,6 +96,7 @@ class PartitionReader::Read {
   };
 
   void begin_at(const BaseMark& base);
+  bool skip_by_timestamps();
   Result<bool> aim(Cursor& cursor);
   Result<void> pass_older_entries(Cursor& cursor);
   Result<void> aim_at_messages(Cursor& cursor);
@@ -115,9 +117,14 @@ class PartitionReader::Read {
   PartitionFinder& finder_;
   Archive& archive_;
   PackedUsages& usages_;
+  FileBounds& bounds_;
   const std::shared_ptr<BatchPicker> picker_;
   const Index end_;
   BaseMark base_;
+  // Only a read with a TimestampFilter has the next three.
+  bool has_to_skip_ = false;
+  std::optional<ArchiveSkip> archive_skip_;
+  std::optional<SegmentSkip> segment_skip_;
   std::optional<ArchiveRead> archive_read_;
   std::vector<SegmentPlace> segments_;
   replication::BallotRuns ballots_;
@@ -157,6 +164,7 @@ void PartitionReader::take_turn_soon(std::function<bool()> read, std::function<v
 // Files may go while they are being read. So an error counts only if the base has stayed, and otherwise the read begins behind the new one.
 bool PartitionReader::Read::take_turn() {
   if (segments_.empty() || has_base_moved()) begin_at(map_.base());
+  if (archive_skip_ && !archive_skip_->take_turn()) return false;
   if (archive_read_) {
     const ArchiveRead::Turn turn = archive_read_->take_turn();
     if (turn == ArchiveRead::Turn::outdated) begin_at(map_.base());
@@ -168,6 +176,10 @@ bool PartitionReader::Read::take_turn() {
   for (const std::uint64_t until = cost() + read_bytes_per_turn; cost() < until;) {
     if (picker_->is_full()) return true;
     if (unaimed_.empty()) {
+      if (has_to_skip_) {
+        if (!skip_by_timestamps()) return false;
+        continue;
+      }
       if (aimed_.empty()) return true;
       if (aimed_.top().index > planned_upto_ && picker_->limits().wants_bytes) plan();
       if (!take_next_batch() && !leaves_next_entry() && !take_next_entry()) return false;
@@ -190,6 +202,8 @@ bool PartitionReader::Read::take_turn() {
 
 void PartitionReader::Read::begin_at(const BaseMark& base) {
   base_ = base;
+  archive_skip_.reset();
+  segment_skip_.reset();
   segments_ = map_.segments();
   ballots_ = map_.ballots();
   aimed_ = {};
@@ -210,6 +224,36 @@ void PartitionReader::Read::begin_at(const BaseMark& base) {
   }
   for (Cursor& cursor : cursors_) unaimed_.push_back(&cursor);
   if (manifest) archive_read_.emplace(archive_, manifest, usages_, *picker_, end_);
+  has_to_skip_ =
+      std::ranges::any_of(cursors_, [](const Cursor& one) { return one.want->timestamps.is_set(); });
+  if (manifest && has_to_skip_)
+    archive_skip_.emplace(archive_.folder(), manifest, usages_, bounds_, *picker_);
+}
+
+// The cursors have found their next entries. Those with a filter move on from there, and then all are aimed again.
+// Returns false if that takes another turn.
+bool PartitionReader::Read::skip_by_timestamps() {
+  if (!segment_skip_) {
+    std::vector<SegmentSkip::Position> positions;
+    for (; !aimed_.empty(); aimed_.pop()) {
+      Cursor& cursor = *aimed_.top().cursor;
+      cursor.from = aimed_.top().index;
+      if (cursor.want->timestamps.is_set()) positions.push_back({cursor.want, &cursor.from});
+    }
+    segment_skip_.emplace(map_, entries_.indexes(), bounds_, segments_, std::move(positions));
+  }
+  if (!segment_skip_->take_turn()) return false;
+  has_to_skip_ = false;
+  for (Cursor& cursor : cursors_) {
+    unaimed_.push_back(&cursor);
+    WantedPartition& want = *cursor.want;
+    if (want.partition != messages_part || !want.wants_more() || cursor.from >= end_) continue;
+    // The topic `messages` is read by offsets. After an error, the read begins where it would without a filter.
+    want.offset = std::clamp(entries_.offset_before(cursor.from).value_or(0), want.offset, want.until);
+    messages_ = {};
+    next_of_messages_ = 0;
+  }
+  return true;
 }
 
 // Returns false if that takes another turn.

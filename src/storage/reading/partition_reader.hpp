@@ -13,6 +13,7 @@
 #include "storage/reading/batch_picker.hpp"
 #include "storage/reading/entry_reader.hpp"
 #include "storage/reading/partition_finder.hpp"
+#include "storage/reading/timestamp_skips.hpp"
 
 namespace bellwether::storage {
 
@@ -36,6 +37,7 @@ class PartitionReader {
   PartitionFinder finder_;
   Archive& archive_;
   PackedUsages usages_;
+  FileBounds bounds_;
 };
 
 }  // namespace bellwether::storage

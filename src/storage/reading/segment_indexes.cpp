@@ -69,6 +69,24 @@ Result<PartFinding> SegmentIndexes::find(const SegmentPlace& place, const PartQu
   return parts.find(query);
 }
 
+Result<const TimestampIndex*> SegmentIndexes::timestamps(const SegmentPlace& place) {
+  auto kept = use(place);
+  if (kept && (*kept)->front.timestamps_bytes > 0 && !(*kept)->front.index.parts().timestamps()) {
+    if (auto read = read_timestamps(folder_, place.header, (*kept)->front)) {
+      (*kept)->bytes += read->memory_bytes();
+      (*kept)->front.index.parts().put_timestamps(*std::move(read));
+      drop_surplus();
+    } else {
+      kept_.pop_front();
+      kept = keep_rebuilt(place);
+    }
+  }
+  return kept.map([](const Kept* found) {
+    const std::optional<TimestampIndex>& timestamps = found->front.index.parts().timestamps();
+    return timestamps ? &*timestamps : nullptr;
+  });
+}
+
 void SegmentIndexes::forget_before(std::uint64_t segment) {
   kept_.remove_if([segment](const Kept& kept) { return kept.number < segment; });
 }
@@ -95,6 +113,7 @@ SegmentIndexes::Kept* SegmentIndexes::keep(std::uint64_t number, IndexFront fron
   std::size_t bytes =
       sizeof(IndexPoint) * front.index.points().size() + sizeof(PartLine) * front.lines.capacity();
   for (const auto& [part, list] : front.index.parts().lists()) bytes += bytes_of_list(list);
+  if (const auto& timestamps = front.index.parts().timestamps()) bytes += timestamps->memory_bytes();
   kept_.push_front({number, std::move(front), bytes});
   drop_surplus();
   return &kept_.front();

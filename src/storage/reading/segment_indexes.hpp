@@ -41,6 +41,8 @@ class SegmentIndexes {
   Result<const std::vector<PartLine>*> lines(const SegmentPlace& place);
   // Reads the part's list only if its line does not answer the query.
   Result<PartFinding> find(const SegmentPlace& place, const PartQuery& query);
+  // Returns null if the index has no timestamps. The result lives until the next call.
+  Result<const TimestampIndex*> timestamps(const SegmentPlace& place);
   void forget_before(std::uint64_t segment);
 
  private:

@@ -41,5 +41,6 @@ bellwether_test(storage_test
     survey_test.cpp
     table_choice_test.cpp
     time_search_test.cpp
-  DEPENDS memory_folder storage
+    timestamp_index_test.cpp
+  DEPENDS memory_folder storage records
   SHARDS 4)

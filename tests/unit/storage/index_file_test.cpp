@@ -55,6 +55,7 @@ TEST(IndexFile, TheListsOfPartsComeBackAsWritten) {
 TEST(IndexFile, Version2IsStillRead) {
   SegmentIndex index;
   index.parts().append(4, *test::LogOfParts(1).add_groups({{.part = 1}}), sample_segment.records_start());
+  index.parts().put_timestamps(std::nullopt);
   auto bytes = encode_index(sample_segment, index);
   constexpr std::size_t front_bytes = 64 + 48;
   bytes.resize(front_bytes + 32);
@@ -65,9 +66,10 @@ TEST(IndexFile, Version2IsStillRead) {
   EXPECT_EQ(decode_index(sample_segment, bytes).value().parts().lists(), index.parts().lists());
 }
 
-TEST(IndexFile, WithoutNamedPartsItIsWhatOlderReleasesWrite) {
+TEST(IndexFile, WithoutNamedPartsAndTimestampsItIsWhatOlderReleasesWrite) {
   SegmentIndex index = sample();
   index.parts().append(4, *batch(4, "plain"), sample_segment.records_start());
+  index.parts().put_timestamps(std::nullopt);
   const auto bytes = encode_index(sample_segment, index);
   EXPECT_EQ(bytes.size(), 64u + 3 * 32);
   EXPECT_EQ(bytes[8], std::byte{1});
@@ -75,8 +77,25 @@ TEST(IndexFile, WithoutNamedPartsItIsWhatOlderReleasesWrite) {
   EXPECT_TRUE(has_its_sum(bytes));
 }
 
-TEST(IndexFile, EveryFlippedBitAndEveryCutIsRefused) {
-  const auto good = encode_index(sample_segment, sample_with_parts());
+SegmentIndex sample_with_timestamps() {
+  SegmentIndex index = sample();
+  index.parts().append(4, *test::LogOfParts(1).add_groups({{.part = 0}, {.part = 1}}),
+                       sample_segment.records_start());
+  return index;
+}
+
+// Older releases rebuild an index of version 4.
+TEST(IndexFile, HasVersion4OnlyWithTheTimestampsOfAllEntries) {
+  const auto bytes = encode_index(sample_segment, sample_with_timestamps());
+  EXPECT_EQ(bytes[8], std::byte{4});
+  EXPECT_EQ(decode_index(sample_segment, bytes).value().parts().timestamps().value().encode(),
+            sample_with_timestamps().parts().timestamps().value().encode());
+  const auto with_unread_entries = encode_index(sample_segment, sample_with_parts());
+  EXPECT_EQ(with_unread_entries[8], std::byte{3});
+  EXPECT_FALSE(decode_index(sample_segment, with_unread_entries).value().parts().timestamps());
+}
+
+void expect_every_flipped_bit_and_cut_to_be_refused(const std::vector<std::byte>& good) {
   for (std::size_t bit = 0; bit < 8 * good.size(); ++bit) {
     auto bytes = good;
     bytes[bit / 8] ^= std::byte{1} << (bit % 8);
@@ -85,6 +104,11 @@ TEST(IndexFile, EveryFlippedBitAndEveryCutIsRefused) {
   for (std::size_t size = 0; size < good.size(); ++size) {
     EXPECT_FALSE(decode_index(sample_segment, std::span(good).first(size))) << size << " bytes";
   }
+}
+
+TEST(IndexFile, EveryFlippedBitAndEveryCutIsRefused) {
+  expect_every_flipped_bit_and_cut_to_be_refused(encode_index(sample_segment, sample_with_parts()));
+  expect_every_flipped_bit_and_cut_to_be_refused(encode_index(sample_segment, sample_with_timestamps()));
 }
 
 TEST(IndexFile, OneOfAnotherSegmentIsRefused) {

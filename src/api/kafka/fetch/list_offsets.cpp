@@ -76,11 +76,8 @@ Code code_of_search(service::ReadError fault) {
 
 class ListOffsets : public std::enable_shared_from_this<ListOffsets> {
  public:
-  ListOffsets(ContextPtr context, ListOffsetsRequest request, std::shared_ptr<TimeIndex> index)
-      : context_(std::move(context)),
-        index_(std::move(index)),
-        request_(std::move(request)),
-        topics_(*context_->service().logs()) {}
+  ListOffsets(ContextPtr context, ListOffsetsRequest request)
+      : context_(std::move(context)), request_(std::move(request)), topics_(*context_->service().logs()) {}
 
   void start() {
     if (!serves_client()) return resolve(false);
@@ -120,13 +117,11 @@ class ListOffsets : public std::enable_shared_from_this<ListOffsets> {
     constexpr std::size_t searched_together_max = 2'000;
     if (first == queries_.size())
       return context_->respond(ListOffsetsResponse{std::move(request_.topics)}, cost_);
-    index_->set_epoch(topics_.leadership().epoch);
     const auto chunk =
         std::span(queries_).subspan(first, std::min(searched_together_max, queries_.size() - first));
-    search_times(context_, index_, chunk,
-                 [self = shared_from_this(), first](const std::vector<TimeResult>& results) {
-                   self->on_results(first, results);
-                 });
+    search_times(context_, chunk, [self = shared_from_this(), first](const std::vector<TimeResult>& results) {
+      self->on_results(first, results);
+    });
   }
 
   Code resolve_partition(const state::Topic* topic, ListOffsetsPartition& partition) {
@@ -174,7 +169,6 @@ class ListOffsets : public std::enable_shared_from_this<ListOffsets> {
   }
 
   const ContextPtr context_;
-  const std::shared_ptr<TimeIndex> index_;
   ListOffsetsRequest request_;
   service::TopicService& topics_;
   const StepName step_ = StepName::current();
@@ -188,11 +182,10 @@ class ListOffsets : public std::enable_shared_from_this<ListOffsets> {
 }  // namespace
 
 void add_list_offsets(ApiTable& apis) {
-  apis.add<ListOffsetsRequest>(
-      {.api_key = 2, .name = "ListOffsets", .max_version = 9, .flexible_from = 6},
-      [index = std::make_shared<TimeIndex>()](const ContextPtr& context, ListOffsetsRequest request) {
-        std::make_shared<ListOffsets>(context, std::move(request), index)->start();
-      });
+  apis.add<ListOffsetsRequest>({.api_key = 2, .name = "ListOffsets", .max_version = 9, .flexible_from = 6},
+                               [](const ContextPtr& context, ListOffsetsRequest request) {
+                                 std::make_shared<ListOffsets>(context, std::move(request))->start();
+                               });
 }
 
 }  // namespace bellwether::kafka

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <asio/post.hpp>
 #include <limits>
+#include <memory>
 #include <unordered_map>
 #include <utility>
 
@@ -37,8 +38,8 @@ struct TimeCursor {
   std::int64_t wanted_ms = 0;
   std::size_t bytes_max = first_searched_bytes;
   TimeResult result = {};
-  // The range that the current read has covered.
-  TimeIndex::Range seen = {};
+  // The latest read began at this offset.
+  std::optional<Offset> read_from = {};
 
   void finish(service::ReadError fault) {
     result.fault = fault;
@@ -54,8 +55,7 @@ struct TimeCursor {
         return finish(service::ReadError::none);
       if (goal == Goal::greatest) wanted_ms = time_ms + 1;
     }
-    offset = seen.next = next;
-    seen.time_ms_max = std::max(seen.time_ms_max, time_ms);
+    offset = next;
   }
 };
 
@@ -92,7 +92,7 @@ std::size_t search_batch(const StoredBatch& stored, TimeCursor& cursor) {
 void search_read(const service::ReadResult& read, std::vector<TimeCursor>& cursors) {
   std::unordered_map<PartitionId, TimeCursor*> by_partition;
   for (TimeCursor& cursor : cursors) {
-    cursor.seen = {cursor.offset, cursor.offset};
+    cursor.read_from = cursor.offset;
     by_partition.emplace(cursor.partition, &cursor);
   }
   std::size_t decompressed_bytes = 0;
@@ -111,7 +111,7 @@ void search_read(const service::ReadResult& read, std::vector<TimeCursor>& curso
     } else if (partition.error != service::ReadError::none) {
       cursor.finish(partition.error);
     } else {
-      cursor.offset = cursor.seen.next = std::max(cursor.offset, partition.next);
+      cursor.offset = std::max(cursor.offset, partition.next);
     }
   }
 }
@@ -120,14 +120,12 @@ class TimeSearch : public std::enable_shared_from_this<TimeSearch> {
  public:
   using Done = std::function<void(std::vector<TimeResult>)>;
 
-  TimeSearch(ContextPtr context, std::shared_ptr<TimeIndex> index, Done done)
-      : context_(std::move(context)), index_(std::move(index)), done_(std::move(done)) {}
+  TimeSearch(ContextPtr context, Done done) : context_(std::move(context)), done_(std::move(done)) {}
 
   void start(std::span<const TimeQuery> queries) {
     results_.resize(queries.size());
     for (const TimeQuery& query : queries) {
       const bool begins_at_end = !query.time_ms && query.span.first < query.span.end_offset;
-      index_->forget_before(query.partition, query.span.first);
       cursors_.push_back(
           {.partition = query.partition,
            .span = query.span,
@@ -151,37 +149,36 @@ class TimeSearch : public std::enable_shared_from_this<TimeSearch> {
     for (TimeCursor& cursor : cursors_) advance_cursor(cursor);
     std::erase_if(cursors_, [](const TimeCursor& cursor) { return cursor.goal == TimeCursor::Goal::done; });
     if (cursors_.empty()) return done_(std::move(results_));
-    const auto knows_its_time = [](const TimeCursor& cursor) {
-      return cursor.goal != TimeCursor::Goal::last_record;
-    };
-    const bool skips = !has_skipped_ && reads_ >= limits::time_search_reads_max &&
-                       std::ranges::all_of(cursors_, knows_its_time);
-    in_next_step(skips ? &TimeSearch::skip_old_entries : &TimeSearch::read);
+    in_next_step(&TimeSearch::read);
   }
 
   void advance_cursor(TimeCursor& cursor) {
-    const TimeIndex::Range seen = std::exchange(cursor.seen, {});
-    if (seen.first < seen.next) cursor.bytes_max = std::min(4 * cursor.bytes_max, searched_at_once_bytes);
-    if (cursor.goal != TimeCursor::Goal::last_record) {
-      index_->add(cursor.partition, seen);
-    } else if (cursor.offset >= cursor.span.end_offset) {
+    if (cursor.read_from && *cursor.read_from < cursor.offset)
+      cursor.bytes_max = std::min(4 * cursor.bytes_max, searched_at_once_bytes);
+    if (cursor.goal == TimeCursor::Goal::last_record && cursor.offset >= cursor.span.end_offset) {
       cursor.goal = TimeCursor::Goal::greatest;
       cursor.offset = cursor.span.first;
       cursor.wanted_ms = std::max<std::int64_t>(cursor.result.time_ms, 0);
     }
-    if (cursor.goal == TimeCursor::Goal::first_match || cursor.goal == TimeCursor::Goal::greatest) {
-      cursor.offset = index_->skip_older(cursor.partition, cursor.offset, cursor.wanted_ms);
-      if (cursor.offset >= cursor.span.end_offset) cursor.goal = TimeCursor::Goal::done;
-    }
+    if (cursor.offset >= cursor.span.end_offset) cursor.goal = TimeCursor::Goal::done;
     results_[cursor.query] = cursor.result;
+  }
+
+  // A long search also skips batches without indexed timestamps, by their append times. It then misses a record only
+  // if the producer's clock was far ahead.
+  TimestampFilter filter_of(const TimeCursor& cursor) const {
+    if (cursor.goal == TimeCursor::Goal::last_record) return {};
+    const std::int64_t appended_ms =
+        reads_ > limits::unindexed_reads_max ? cursor.wanted_ms - limits::timestamp_ahead_ms_max : 0;
+    return {cursor.wanted_ms, static_cast<std::uint64_t>(std::max<std::int64_t>(appended_ms, 0))};
   }
 
   void read() {
     ++reads_;
     std::vector<service::ReadPosition> partitions;
     for (const TimeCursor& cursor : cursors_)
-      partitions.push_back(
-          {cursor.partition, cursor.offset, cursor.bytes_max, service::Isolation::uncommitted});
+      partitions.push_back({cursor.partition, cursor.offset, cursor.bytes_max,
+                            service::Isolation::uncommitted, filter_of(cursor)});
     const service::ReadLimits bounds{.bytes_max = searched_at_once_bytes,
                                      .is_gone = context_->requester().is_gone};
     auto done = step_.bind(
@@ -205,31 +202,6 @@ class TimeSearch : public std::enable_shared_from_this<TimeSearch> {
     context_->service().workers().run(cost, std::move(work), std::move(done), context_->requester());
   }
 
-  // A long search jumps to the first entry recent enough to hold the record. It misses the record only if the
-  // producer's clock was far ahead.
-  void skip_old_entries() {
-    has_skipped_ = true;
-    std::vector<service::TimeLookup> partitions;
-    for (const TimeCursor& cursor : cursors_) {
-      const std::int64_t since_ms =
-          std::max<std::int64_t>(cursor.wanted_ms - limits::timestamp_ahead_ms_max, 0);
-      partitions.push_back({cursor.partition, static_cast<std::uint64_t>(since_ms)});
-    }
-    auto done = [self = shared_from_this()](const auto& times) {
-      times ? self->on_entry_times(*times) : self->fail();
-    };
-    context_->service().logs()->find_times(std::move(partitions), context_->grant(), step_.bind(done));
-  }
-
-  // A fault is ignored here, because the next read reports it again.
-  void on_entry_times(const std::vector<service::OffsetAndTime>& times) {
-    for (std::size_t at = 0; at < cursors_.size(); ++at) {
-      if (times[at].error == service::ReadError::none)
-        cursors_[at].offset = std::max(cursors_[at].offset, times[at].offset);
-    }
-    in_next_step(&TimeSearch::advance);
-  }
-
   // The permissions were checked before, so a failure means that this node is stopping.
   void fail() {
     for (TimeCursor& cursor : cursors_) cursor.finish(service::ReadError::unknown);
@@ -237,21 +209,19 @@ class TimeSearch : public std::enable_shared_from_this<TimeSearch> {
   }
 
   const ContextPtr context_;
-  const std::shared_ptr<TimeIndex> index_;
   const Done done_;
   const StepName step_ = StepName::current();
   // The partitions that are still being searched.
   std::vector<TimeCursor> cursors_;
   std::vector<TimeResult> results_;
   std::size_t reads_ = 0;
-  bool has_skipped_ = false;
 };
 
 }  // namespace
 
-void search_times(ContextPtr context, std::shared_ptr<TimeIndex> index, std::span<const TimeQuery> queries,
+void search_times(ContextPtr context, std::span<const TimeQuery> queries,
                   std::function<void(std::vector<TimeResult>)> done) {
-  std::make_shared<TimeSearch>(std::move(context), std::move(index), std::move(done))->start(queries);
+  std::make_shared<TimeSearch>(std::move(context), std::move(done))->start(queries);
 }
 
 }  // namespace bellwether::kafka

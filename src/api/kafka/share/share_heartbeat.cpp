@@ -127,7 +127,7 @@ class ShareHeartbeat : public std::enable_shared_from_this<ShareHeartbeat> {
       }
       self->start();
     };
-    search_times(context_, std::make_shared<TimeIndex>(), queries, std::move(done));
+    search_times(context_, queries, std::move(done));
   }
 
   const RuntimePtr runtime_;

@@ -6,30 +6,33 @@
 #include <random>
 
 #include "fixture.hpp"
+#include "records/timestamps.hpp"
 
 namespace bellwether::kafka::time_search_test {
 namespace {
 
 constexpr std::int64_t greatest = -3;
 
-// One partition, of which each read returns one group.
+// One partition, of which each read returns one batch that the filter does not exclude.
 struct OnePartition : FakeLogs {
   void read(std::vector<service::ReadPosition> partitions, const service::ReadLimits&, OnRead done) override {
     ++reads;
     service::ReadResult read{.batches = {}, .partitions = {{fault, {0, next}, next}}, .damage = {}};
-    const auto batch = std::ranges::upper_bound(groups, partitions.at(0).offset, {}, &StoredBatch::next);
+    const TimestampFilter& filter = partitions.at(0).timestamps;
+    const auto passes = [&](const StoredBatch& batch) {
+      return is_indexed ? records::greatest_timestamp(batch.bytes.span()).value() >= filter.since_ms
+                        : batch.time_ms >= filter.unindexed_since_ms;
+    };
+    const auto from = std::ranges::upper_bound(groups, partitions.at(0).offset, {}, &StoredBatch::next);
+    const auto batch = std::find_if(from, groups.end(), passes);
     if (batch != groups.end() && fault == service::ReadError::none) {
       read.batches = {*batch};
       read.partitions[0].next = batch->next();
     }
     done(std::move(read));
   }
-  void find_times(std::vector<service::TimeLookup> partitions, OnTimes done) override {
-    const auto batch = std::ranges::lower_bound(groups, partitions.at(0).time_ms, {}, &StoredBatch::time_ms);
-    done(std::vector<service::OffsetAndTime>{
-        {{}, batch == groups.end() ? next : batch->offset, std::nullopt}});
-  }
 
+  bool is_indexed = true;
   std::size_t reads = 0;
 };
 
@@ -92,7 +95,7 @@ TEST_F(KafkaTimeSearch, FindsTheFirstRecordThatIsYoungEnoughInAnyOrderOfTimestam
   }
 }
 
-TEST_F(KafkaTimeSearch, ALaterSearchSkipsWhatAnEarlierOneHasRead) {
+TEST_F(KafkaTimeSearch, ReadsOnlyWhatTheIndexesCannotExclude) {
   for (std::int64_t time_ms = 0; time_ms < 500; ++time_ms) store({time_ms});
   EXPECT_EQ(search(500), Found(-1, -1));
   EXPECT_EQ(search(400), Found(400, 400));
@@ -101,15 +104,23 @@ TEST_F(KafkaTimeSearch, ALaterSearchSkipsWhatAnEarlierOneHasRead) {
   EXPECT_LT(partition_.reads, 20U);
 }
 
-TEST_F(KafkaTimeSearch, ALongSearchSkipsEntriesThatAreMoreThanAnHourTooOld) {
+TEST_F(KafkaTimeSearch, AShortSearchFindsAnyTimestampWithoutAnIndex) {
+  partition_.is_indexed = false;
+  constexpr std::int64_t tomorrow = 86'400'000;
+  for (const std::int64_t time_ms : {std::int64_t{5}, tomorrow, std::int64_t{6}}) store({time_ms}, 5);
+  EXPECT_EQ(search(tomorrow), Found(1, tomorrow));
+}
+
+TEST_F(KafkaTimeSearch, ALongSearchSkipsUnindexedBatchesThatAreMoreThanAnHourTooOld) {
+  partition_.is_indexed = false;
   constexpr std::int64_t minute = 60'000;
   // The producer's clock is an hour ahead.
   for (std::int64_t at = 0; at < 1000; ++at)
     store({(at + 60) * minute}, static_cast<std::uint64_t>(at * minute));
   EXPECT_EQ(search(960 * minute), Found(900, 960 * minute));
-  EXPECT_EQ(partition_.reads, limits::time_search_reads_max + 1);
+  EXPECT_EQ(partition_.reads, limits::unindexed_reads_max + 1);
   EXPECT_EQ(search(greatest), Found(999, 1059 * minute));
-  EXPECT_LT(partition_.reads, 2 * limits::time_search_reads_max);
+  EXPECT_LT(partition_.reads, 3 * limits::unindexed_reads_max);
 }
 
 TEST_F(KafkaTimeSearch, PassesOverGapsAndReportsDamage) {
