@@ -70,6 +70,7 @@ ClassicGroup::ClassicGroup(GroupEnvironment& environment, const state::GroupAssi
     member.rebalance_timeout_ms = from.rebalance_timeout_ms;
     member.protocols = {{protocol_name_, std::move(from.subscription)}};
     member.assignment = std::move(from.assignment);
+    renew_session(member);
     member.deadline =
         environment_.deadline_in(liveness_.load(from.member_id, from.silent_ms, from.session_timeout_ms));
   }
@@ -116,6 +117,7 @@ Code ClassicGroup::check(std::int32_t generation_id, const MemberIdentity& ident
 
 void ClassicGroup::renew_session(Member& member) {
   member.deadline = environment_.deadline_in(member.session_timeout_ms);
+  member.lapses_at = environment_.real_time_ms() + static_cast<std::uint64_t>(member.session_timeout_ms);
 }
 
 // ---- joining
@@ -471,7 +473,9 @@ void ClassicGroup::expire_members() {
   bool has_removed_any = drop_disconnected_joiners();
   bool has_any_joined = false;
   for (auto at = members_.begin(); at != members_.end();) {
-    const Member& member = at->second;
+    Member& member = at->second;
+    if (state_ == State::preparing_rebalance)
+      member.deadline = environment_.limit_if_lapsed(member.deadline, member.lapses_at);
     const bool blocks_rebalance =
         is_late && (state_ == State::completing_rebalance || !member.group_instance_id);
     const bool expires = !member.join && !member.sync && (member.deadline <= now || blocks_rebalance);

@@ -100,6 +100,8 @@ class ClassicGroup final : public CoordinatedGroup {
     std::vector<Protocol> protocols;
     Bytes assignment;
     std::uint64_t deadline = 0;
+    // The session has lasted for its timeout at this time of GroupEnvironment::real_time_ms.
+    std::uint64_t lapses_at = 0;
     // A new member has not received any generation id yet.
     bool is_new = false;
     std::optional<PendingJoin> join;

@@ -31,6 +31,8 @@ struct GroupEnvironment {
   CountPartitions count_partitions = {};
   // This is the id of a cluster that was restored or recovered, and empty in any other.
   std::string restored_as = {};
+  // Returns the time of a clock that, unlike `now`, also runs while the coordinator is paused.
+  std::function<std::uint64_t()> real_time_ms = [] { return std::uint64_t{0}; };
   // Classic groups do not use the next five.
   std::string cluster_id = {};
   // Clients still have the epochs that a restore has lost, so a group's epochs begin here (GC4).
@@ -49,6 +51,14 @@ struct GroupEnvironment {
 
   std::uint64_t deadline_in(std::int32_t timeout_ms) const {
     return now + static_cast<std::uint64_t>(std::max(timeout_ms, 0)) + step_ms_max;
+  }
+
+  // A pause of the coordinator does not count against sessions (SE2), but it does at the clients. librdkafka then
+  // joins under a new id, and the rebalance would wait a whole session for the former one. A member whose session has
+  // lapsed in real time can no longer rely on its partitions, so it only gets the time for one more heartbeat.
+  std::uint64_t limit_if_lapsed(std::uint64_t deadline, std::uint64_t lapses_at) const {
+    constexpr std::int32_t grace_ms = 5'000;
+    return real_time_ms() > lapses_at ? std::min(deadline, deadline_in(grace_ms)) : deadline;
   }
 
   // Returns when a group may next store its members, after a write of this size that was allowed from `allowed_at` on.

@@ -251,6 +251,10 @@ void CoordinatorRuntime::start_coordinator(std::uint32_t epoch) {
       .initial_rebalance_delay_ms = static_cast<std::uint64_t>(initial_rebalance_delay_.count()),
       .count_partitions = count_partitions,
       .restored_as = status.former.empty() ? "" : status.cluster,
+      .real_time_ms =
+          [] {
+            return static_cast<std::uint64_t>(Clock::now().time_since_epoch() / std::chrono::milliseconds(1));
+          },
       .cluster_id = status.cluster,
       .first_group_epoch = first_group_epoch(status.former.size(), epoch),
       .consumer_session_ms = static_cast<std::int32_t>(consumer_session_timeout_.count()),
