@@ -131,10 +131,13 @@ class RestoredCluster(BackupTest):
     def test_has_the_same_locks_and_services(self):
         session = json.loads(self.call(self.leader, "session/create", "-XPUT", "-d", '{"TTL": "60s"}'))["ID"]
         self.assertEqual("true", self.kv(self.leader, f"jobs/leader?acquire={session}", "-XPUT", "-d", "me"))
-        self.call(self.leader, "agent/service/register", "-XPUT", "-d", '{"Name": "web", "Port": 80}')
+        for service in ({"Name": "web", "Address": "192.0.2.7", "Port": 80},
+                        {"Name": "job", "Check": {"TTL": "1h", "Status": "passing"}}):
+            self.call(self.leader, "agent/service/register", "-XPUT", "-d", json.dumps(service))
         self.back_up()
-        self.assertIn(f"session {session}, with the key jobs/leader",
-                      self.ctl("restore", self.folder, "--data-dir", self.cluster.directory / "unused"))
+        said = self.ctl("restore", self.folder, "--data-dir", self.cluster.directory / "unused")
+        self.assertIn(f"these 1 restored leases and sessions:\n  session {session}, with the key jobs/leader", said)
+        self.assertIn("register all services again", said)
         restored = self.restore()
         self.assertEqual(session, json.loads(self.kv(restored, "jobs/leader"))[0]["Session"])
         self.assertEqual(session, json.loads(self.call(restored, f"session/renew/{session}", "-XPUT"))[0]["ID"])
@@ -142,6 +145,7 @@ class RestoredCluster(BackupTest):
             self.call(restored, "session/create", "-XPUT"))["ID"], "-XPUT"))
         found = json.loads(self.call(restored, "catalog/service/web"))
         self.assertEqual([80], [instance["ServicePort"] for instance in found])
+        until(lambda: not json.loads(self.call(restored, "catalog/service/job")), "job has gone with its address")
 
     def test_takes_a_producer_that_had_sent_more(self):
         """It hears from which number on nothing is stored. So it can send again what has no answer."""

@@ -14,7 +14,7 @@ namespace {
 
 constexpr char separator = '\0';
 constexpr std::string_view service_word = "service";
-constexpr std::string_view service_id_word = "service-id";
+constexpr std::string_view service_id_word = service_id_prefix.substr(1, service_id_prefix.size() - 2);
 constexpr std::string_view check_id_word = "check-id";
 constexpr std::string_view spelling_word = "spelling";
 constexpr std::string_view left_word = "left";
@@ -66,6 +66,7 @@ std::optional<Instance> instance_in(NodeId member, const KeyRecord& record) {
   instance.service = *std::move(service);
   instance.created = record.created;
   instance.modified = record.modified;
+  instance.origin = Origin{record.flags};
   for (const Check& check : instance.service.checks) {
     CheckState state;
     state.created = state.modified = record.modified;
@@ -255,6 +256,11 @@ bool had_service(const state::Store& store, NodeId member, std::string_view id) 
          store.keys().present(key_of_leaving(member, id)) != nullptr;
 }
 
+Origin stored_origin(const state::Store& store, const Place& place) {
+  const KeyRecord* record = store.keys().present(key_of(place));
+  return record == nullptr ? Origin::none : Origin{record->flags};
+}
+
 std::string key_of_leaving(NodeId member, std::string_view id) {
   return joined({left_word, id, text_of(member)});
 }
@@ -292,7 +298,8 @@ std::map<std::string, Record> records_of(const Instance& instance) {
   const Service& service = instance.service;
   const std::string member = text_of(instance.member);
   std::map<std::string, Record> records;
-  records[key_of(instance.place())] = {encoded(service)};
+  records[key_of(instance.place())] = {encoded(service), no_session,
+                                       static_cast<std::uint64_t>(instance.origin)};
   if (!is_external(instance.member)) {
     records[joined({service_id_word, service.id, member})] = {service.name};
   } else if (!service.name.empty()) {

@@ -3,7 +3,7 @@
 // serve the catalogue as well.
 //
 //   key                                              value
-//   \0 service \0 NAME \0 MEMBER \0 ID               the service with the definitions of its checks
+//   \0 service \0 NAME \0 MEMBER \0 ID               the service with the definitions of its checks; its Origin as the flags
 //   \0 service \0 NAME \0 MEMBER \0 ID \0 CHECK      the last finding of that check
 //   \0 service-id \0 ID \0 MEMBER                    NAME
 //   \0 check-id \0 CHECK \0 MEMBER                   NAME \0 ID
@@ -23,6 +23,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <map>
 #include <optional>
@@ -33,6 +34,7 @@
 
 #include "api/catalog/service.hpp"
 #include "base/cost.hpp"
+#include "protocol/catalog_names.hpp"
 #include "protocol/ids.hpp"
 #include "protocol/key_range.hpp"
 #include "protocol/session.hpp"
@@ -40,8 +42,8 @@
 
 namespace bellwether::catalog {
 
-// The sessions of checks have this name. Lists of sessions leave them out.
-constexpr std::string_view own_session_name{"\0check", 6};
+// This is a hash of a client's IP address (origin.hpp).
+enum class Origin : std::uint64_t { none };
 
 // Returns a hash of the name, whatever its case, above the id of any member.
 NodeId external_id_of(std::string_view node_name);
@@ -70,6 +72,7 @@ struct Instance {
   std::vector<CheckState> states;  // of the service's checks, in the same order
   Revision created = 0;
   Revision modified = 0;  // of the service itself, not of its checks
+  Origin origin = Origin::none;
 
   Place place() const { return {service.name, member, service.id}; }
   // Returns the worst health among the checks, or passing if there is none.
@@ -116,6 +119,8 @@ std::size_t count_services(const state::Store& store);
 bool has_service(const state::Store& store, NodeId member, std::string_view id);
 // Returns whether the member had a service with this id, as far as the store remembers.
 bool had_service(const state::Store& store, NodeId member, std::string_view id);
+// Returns Origin::none if there is no such instance. The instance is not decoded.
+Origin stored_origin(const state::Store& store, const Place& place);
 std::string key_of_leaving(NodeId member, std::string_view id);
 KeyRange range_of_leavings(std::string_view id);
 
@@ -141,6 +146,7 @@ class NodeRecords {
 struct Record {
   std::string value;
   SessionId holder = {};
+  std::uint64_t flags = 0;
 
   friend bool operator==(const Record&, const Record&) = default;
 };

@@ -24,6 +24,7 @@ Checker::Checker(service::Service& service, asio::any_io_executor executor, tran
     : service_(service),
       registry_(service),
       roll_call_(std::make_shared<RollCall>(service)),
+      silent_checks_(std::make_shared<SilentChecks>(service)),
       timer_(std::move(executor)),
       duties_(std::make_shared<Duties>(reach)) {}
 
@@ -43,6 +44,7 @@ void Checker::tick() {
   follow();
   const auto now = Clock::now();
   roll_call_->tick(now);
+  silent_checks_->tick(now);
   const bool is_beginning = !to_begin_.empty();
   std::size_t removals = 0;
   std::vector<RunPointer> waiting;

@@ -16,6 +16,7 @@
 #include "api/catalog/probe_slots.hpp"
 #include "api/catalog/registry.hpp"
 #include "api/catalog/roll_call.hpp"
+#include "api/catalog/silent_checks.hpp"
 #include "api/catalog/streak.hpp"
 #include "base/step_name.hpp"
 #include "service/service.hpp"
@@ -58,6 +59,7 @@ class Checker : public std::enable_shared_from_this<Checker> {
   const StepName name_{"checks"};
   Registry registry_;
   const std::shared_ptr<RollCall> roll_call_;
+  const std::shared_ptr<SilentChecks> silent_checks_;
   asio::steady_timer timer_;
   // The duties belong to a worker while `is_following_`.
   const std::shared_ptr<Duties> duties_;

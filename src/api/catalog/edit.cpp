@@ -43,7 +43,7 @@ Edit::Edit(const Change& change, const state::Store& store)
     const auto before = was_.find(key);
     if (before != was_.end() && before->second == record) continue;
     if (record.holder == no_session) {
-      add(command::Put{key, record.value});
+      add(command::Put{key, record.value, record.flags});
     } else {
       add(command::Acquire{key, record.value, 0, record.holder});
     }

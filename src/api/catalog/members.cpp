@@ -21,6 +21,7 @@ Members members_of(service::Service& service) {
   for (const MemberStatus& member : status->members) {
     members.hosts[member.id] =
         transport::parse_address(member.address).value_or(transport::HostAndPort()).host;
+    if (member.learner) members.learners.insert(member.id);
     if (!member.reachable && std::chrono::milliseconds(member.unreachable_ms) >= Members::silent_after)
       members.silent.insert(member.id);
   }

@@ -19,6 +19,8 @@ struct Members {
   bool leads = false;
   std::map<NodeId, std::string> hosts;  // of all members
   std::set<NodeId> silent;
+  // These members never vote. They usually stand in for the Consul agent of their host.
+  std::set<NodeId> learners;
 
   // Returns an empty text if there is no such member.
   std::string host_of(NodeId member) const;

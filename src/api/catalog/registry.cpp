@@ -6,6 +6,7 @@
 
 #include "api/catalog/external.hpp"
 #include "api/catalog/members.hpp"
+#include "api/catalog/origin.hpp"
 #include "base/random_name.hpp"
 #include "protocol/command.hpp"
 #include "protocol/error_answer.hpp"
@@ -32,7 +33,7 @@ bool is_taken(const state::Store& store, const Instance& instance, const std::st
 Session session_of_check(std::uint64_t ttl_ms, NodeId self) {
   Session session;
   session.id = session_id_of(random_number(), random_number());
-  session.name = own_session_name;
+  session.name = check_session_name;
   session.ttl_ms = ttl_ms;
   session.deletes_keys = true;
   session.has_health_check = false;
@@ -68,11 +69,21 @@ tl::expected<void, ErrorAnswer> put_checks(Instance& instance, const Instance& f
   return {};
 }
 
+// Returns true if a request at this member may mean the instance of another one. If this member has had such an
+// instance, the request may be a retry that meant the former one. But a program behind a load balancer leaves former
+// instances at all members (SV9).
+bool may_mean(const state::Store& store, const Place& other, NodeId self, Origin origin) {
+  if (!had_service(store, self, other.id)) return true;
+  return origin != Origin::none && origin == stored_origin(store, other) &&
+         store.keys().present(key_of_leaving(self, other.id)) == nullptr;
+}
+
 // Returns the place at this member, or else the only one in the cluster.
-std::vector<Place> chosen(const state::Store& store, std::vector<Place> places, NodeId self, bool is_forced) {
+std::vector<Place> chosen(const state::Store& store, std::vector<Place> places, NodeId self, Origin origin,
+                          bool is_forced) {
   const auto here = std::ranges::find(places, self, &Place::member);
   if (here != places.end()) return {*here};
-  if (places.size() != 1 || (!is_forced && had_service(store, self, places.front().id))) places.clear();
+  if (places.size() != 1 || (!is_forced && !may_mean(store, places.front(), self, origin))) places.clear();
   return places;
 }
 
@@ -90,22 +101,16 @@ std::vector<Instance> instances_at(const state::Store& store, const std::vector<
   return instances;
 }
 
-// Two services without an address of their own may still run on one machine, beside two members.
-std::string host_of(const Instance& instance, const Members& members) {
-  return instance.service.address.empty() ? members.host_of(instance.member) : instance.service.address;
-}
-
 Registry::Planned plan_to_add(const state::Store& store, std::vector<Instance> with_same_id,
-                              const Members& members, const Service& service,
+                              const Members& members, const Service& service, Origin origin,
                               const std::vector<Registry::NewCheck>& checks, bool replaces_checks) {
   Change change;
   Instance next;
   next.member = members.self;
   next.service = service;
+  next.origin = origin;
   for (Instance& known : with_same_id) {
-    const bool moves_here = members.is_absent(known.member) && known.service.port == service.port &&
-                            host_of(known, members) == host_of(next, members);
-    if (known.member != next.member && !moves_here) continue;
+    if (!replaces(next, known, members)) continue;
     for (std::size_t i = 0; i < known.states.size(); ++i)
       next.put_check(known.service.checks[i], known.states[i]);
     change.before.push_back(std::move(known));
@@ -215,15 +220,19 @@ void Registry::write_edit(const std::shared_ptr<const Edit>& edit, std::size_t o
   service_.store()->run(command::Open{edit->new_sessions()[opened]}, own_work, std::move(go_on));
 }
 
-Registry::Places Registry::place_of_service(std::string id, bool is_forced) const {
-  return [id = std::move(id), is_forced, self = self()](const state::Store& store) {
-    return chosen(store, places_of_service(store, id), self, is_forced);
+Registry::Places Registry::place_of_service(std::string id, std::string_view client, bool is_forced) const {
+  const Members members = members_of(service_);
+  return [id = std::move(id), is_forced, self = members.self,
+          origin = origin_of(client, members)](const state::Store& store) {
+    return chosen(store, places_of_service(store, id), self, origin, is_forced);
   };
 }
 
-Registry::Places Registry::place_of_check(std::string id) const {
-  return [id = std::move(id), self = self()](const state::Store& store) {
-    return chosen(store, places_of_check(store, id), self, false);
+Registry::Places Registry::place_of_check(std::string id, std::string_view client) const {
+  const Members members = members_of(service_);
+  return [id = std::move(id), self = members.self,
+          origin = origin_of(client, members)](const state::Store& store) {
+    return chosen(store, places_of_check(store, id), self, origin, false);
   };
 }
 
@@ -232,20 +241,24 @@ Registry::Places Registry::just(Place place) {
 }
 
 void Registry::add(Service service, std::vector<NewCheck> checks, bool replaces_checks, Cost size,
-                   const GrantPtr& grant, Done done) {
+                   std::string_view client, const GrantPtr& grant, Done done) {
   for (const NewCheck& check : checks | std::views::take(checks_max))
     done = after_first_report(check, std::move(done));
   const bool needs_level_4 = std::ranges::any_of(checks, is_unknown_to_older_releases);
   auto places = [id = service.id](const state::Store& store) { return places_of_service(store, id); };
-  auto plan = [members = members_of(service_), service = std::move(service), checks = std::move(checks),
+  Members members = members_of(service_);
+  const Origin origin = origin_of(service, client, members);
+  auto plan = [members = std::move(members), origin, service = std::move(service), checks = std::move(checks),
                replaces_checks](const state::Store& store, std::vector<Instance> found) {
-    return plan_to_add(store, std::move(found), members, service, checks, replaces_checks);
+    return plan_to_add(store, std::move(found), members, service, origin, checks, replaces_checks);
   };
   change({grant, std::move(places), std::move(plan), size, needs_level_4}, std::move(done));
 }
 
-void Registry::remove(std::string service_id, bool is_forced, const GrantPtr& grant, Done done) {
-  change({grant, place_of_service(std::move(service_id), is_forced), plan_to_remove}, std::move(done));
+void Registry::remove(std::string service_id, bool is_forced, std::string_view client, const GrantPtr& grant,
+                      Done done) {
+  change({grant, place_of_service(std::move(service_id), client, is_forced), plan_to_remove},
+         std::move(done));
 }
 
 void Registry::remove_at(const Place& place, Done done) {
@@ -257,6 +270,8 @@ void Registry::add_check(std::string service_id, NewCheck check, Cost size, cons
   done = after_first_report(check, std::move(done));
   const bool needs_level_4 = is_unknown_to_older_releases(check);
   const bool is_of_member = service_id.empty();
+  Places places =
+      is_of_member ? just({{}, self(), {}}) : place_of_service(std::move(service_id), check.check.client);
   std::vector<NewCheck> checks;
   checks.push_back(std::move(check));
   auto plan = [is_of_member, self = self(), checks = std::move(checks)](
@@ -270,13 +285,12 @@ void Registry::add_check(std::string service_id, NewCheck check, Cost size, cons
       return tl::unexpected(put.error());
     return Change{std::move(found), {std::move(next)}, std::move(new_sessions)};
   };
-  change({grant, is_of_member ? just({{}, self(), {}}) : place_of_service(std::move(service_id)),
-          std::move(plan), size, needs_level_4},
-         std::move(done));
+  change({grant, std::move(places), std::move(plan), size, needs_level_4}, std::move(done));
 }
 
-void Registry::remove_check(const std::string& check_id, const GrantPtr& grant, Done done) {
-  remove_check_at(place_of_check(check_id), check_id, grant, std::move(done));
+void Registry::remove_check(const std::string& check_id, std::string_view client, const GrantPtr& grant,
+                            Done done) {
+  remove_check_at(place_of_check(check_id, client), check_id, grant, std::move(done));
 }
 
 void Registry::remove_own_check(const std::string& check_id, const GrantPtr& grant, Done done) {
@@ -334,15 +348,18 @@ void Registry::remove_external_node(NodeId node, const GrantPtr& grant, Done don
 
 Registry::Done Registry::after_first_report(const NewCheck& check, Done done) {
   if (check.check.kind != Check::Kind::ttl || !check.finding) return done;
-  return [this, id = check.check.id, finding = *check.finding, done = std::move(done)](const auto& is_added) {
+  return [this, id = check.check.id, client = check.check.client, finding = *check.finding,
+          done = std::move(done)](const auto& is_added) {
     if (!is_added || !*is_added) return done(is_added);
     // Another client may have removed the check already, but it was added.
-    report(id, finding, own_work, [done](const auto& is_done) { is_done ? done(true) : done(is_done); });
+    report(id, finding, client, own_work,
+           [done](const auto& is_done) { is_done ? done(true) : done(is_done); });
   };
 }
 
-void Registry::report(const std::string& check_id, Finding finding, const GrantPtr& grant, Done done) {
-  const Places places = place_of_check(check_id);
+void Registry::report(const std::string& check_id, Finding finding, std::string_view client,
+                      const GrantPtr& grant, Done done) {
+  const Places places = place_of_check(check_id, client);
   auto size = [places](const state::Store& store) { return size_at(store, places(store)); };
   auto look = [places, check_id](const state::Store& store) {
     return reported_in(store, instances_at(store, places(store)), check_id);

@@ -11,6 +11,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <tl/expected.hpp>
 #include <vector>
 
@@ -54,22 +55,25 @@ class Registry {
   explicit Registry(service::Service& service) : service_(service) {}
 
   // Adds the service with these checks, or replaces the one with this id. A check that it had already keeps its health, and one
-  // that is not named again stays, unless `replaces_checks`. A service that was registered at an absent member with the same
-  // address and port moves here. `size` is that of the service with these checks.
+  // that is not named again stays, unless `replaces_checks`. An instance at another member moves here if it belongs to the same
+  // program (origin.hpp). `size` is that of the service with these checks, and `client` is the caller's IP address.
   void add(Service service, std::vector<NewCheck> checks, bool replaces_checks, Cost size,
-           const service::GrantPtr& grant, Done done);
+           std::string_view client, const service::GrantPtr& grant, Done done);
   // This and the next calls mean the instance at this member, or else the only one in the cluster. But a member that had such an
-  // instance itself leaves that of another one alone, unless `is_forced`.
-  void remove(std::string service_id, bool is_forced, const service::GrantPtr& grant, Done done);
+  // instance itself leaves that of another one alone, unless `is_forced` or the same client has registered it (SV9).
+  void remove(std::string service_id, bool is_forced, std::string_view client, const service::GrantPtr& grant,
+              Done done);
   void remove_at(const Place& place, Done done);
-  // Adds a check to a service, or to this member if the id is empty.
+  // Adds a check to a service, or to this member if the id is empty. The check has the caller's address.
   void add_check(std::string service_id, NewCheck check, Cost size, const service::GrantPtr& grant,
                  Done done);
-  void remove_check(const std::string& check_id, const service::GrantPtr& grant, Done done);
+  void remove_check(const std::string& check_id, std::string_view client, const service::GrantPtr& grant,
+                    Done done);
   // Removes a check of this member itself, and never that of another member.
   void remove_own_check(const std::string& check_id, const service::GrantPtr& grant, Done done);
   // A client says how a TTL check goes. That renews the check's session, and writes only what is news.
-  void report(const std::string& check_id, Finding finding, const service::GrantPtr& grant, Done done);
+  void report(const std::string& check_id, Finding finding, std::string_view client,
+              const service::GrantPtr& grant, Done done);
   // A member has looked. Gets false if the check was changed or removed meanwhile.
   void note(const Place& place, std::shared_ptr<const Check> check, Finding finding, Done done);
 
@@ -102,8 +106,8 @@ class Registry {
   void write_edit(const std::shared_ptr<const Edit>& edit, std::size_t opened,
                   service::StoreService::OnOutcome done);
   void remove_check_at(Places places, const std::string& check_id, const service::GrantPtr& grant, Done done);
-  Places place_of_service(std::string id, bool is_forced = false) const;
-  Places place_of_check(std::string id) const;
+  Places place_of_service(std::string id, std::string_view client, bool is_forced = false) const;
+  Places place_of_check(std::string id, std::string_view client) const;
   static Places just(Place place);
   // Returns `done`, with a report in front if this is a TTL check for which the client has named a status. A check that was there
   // before gets its status by that report.

@@ -13,6 +13,12 @@ bool outlives_its_member(const Instance& instance) {
          instance.health() != Health::critical;
 }
 
+// Nobody can reach such an instance. A restore leaves them behind, because it gives every member a new id.
+bool has_lost_its_address(const Instance& instance, const Roll& roll) {
+  return instance.service.address.empty() && !is_external(instance.member) &&
+         !roll.members.contains(instance.member);
+}
+
 bool ends_with_its_member(const Session& session) { return session.ttl_ms == 0 && session.has_health_check; }
 
 }  // namespace
@@ -59,7 +65,8 @@ Chores chores_in(const state::Store& store, const Roll& roll) {
   });
   KeyRange all = range_of_all();
   take_instances(store, all, [&](const Instance& instance) {
-    if (roll.removed.contains(instance.member) && !outlives_its_member(instance))
+    if (has_lost_its_address(instance, roll) ||
+        (roll.removed.contains(instance.member) && !outlives_its_member(instance)))
       chores.to_remove.push_back(instance.place());
     return chores.to_remove.size() < Chores::of_a_kind_max;
   });

@@ -31,7 +31,7 @@ struct Roll {
 bool leads_majority(const StatusAnswer& status);
 // A member that was cut off itself has heard nobody. So silence counts only for the time that it has led a majority without a break.
 // Only its `fellows` count as removed, the members that it has known. The members of a backup are none of them, so a restored cluster
-// keeps their services and sessions.
+// keeps their sessions, and their services that have an address.
 Roll roll_of(const StatusAnswer& status, std::chrono::milliseconds led_for, const std::set<NodeId>& fellows);
 
 struct Chores {

@@ -97,7 +97,7 @@ void AgentCalls::answer(const http::Request& request, const http::Target& target
   if (verb.path == "agent/service/register") {
     register_service(request, target.query, std::move(done));
   } else if (verb.path == "agent/service/deregister/") {
-    registry_.remove(id, http::query_value(target.query, "force").has_value(), grant,
+    registry_.remove(id, http::query_value(target.query, "force").has_value(), request.client, grant,
                      answered(std::move(done), {}));
   } else if (verb.path == "catalog/register") {
     register_external(request, std::move(done));
@@ -106,20 +106,21 @@ void AgentCalls::answer(const http::Request& request, const http::Target& target
   } else if (verb.path == "agent/service/maintenance/" && id.empty()) {
     done(refuse(400, "Missing service ID"));
   } else if (verb.path == "agent/service/maintenance/" || verb.path == "agent/maintenance") {
-    maintain(id, target.query, grant, std::move(done));
+    maintain(id, target.query, request, std::move(done));
   } else if (verb.path == "agent/check/register") {
     register_check(request, std::move(done));
   } else if (verb.path == "agent/check/deregister/") {
-    registry_.remove_check(id, grant, answered(std::move(done), {}));
+    registry_.remove_check(id, request.client, grant, answered(std::move(done), {}));
   } else if (const auto health = health_of(verb.path)) {
     const std::string note = parameter(target.query, "note");
     Finding finding{*health, note.substr(0, Finding::output_bytes_max), wall_clock_ms()};
-    registry_.report(id, std::move(finding), grant, answered(std::move(done), no_check));
+    registry_.report(id, std::move(finding), request.client, grant, answered(std::move(done), no_check));
   } else {
     read_body(service_.workers(), request, read_report,
-              [this, id, no_check, grant, done = std::move(done)](auto read) {
+              [this, id, no_check, client = request.client, grant, done = std::move(done)](auto read) {
                 if (auto* refusal = std::get_if<http::Response>(&read)) return done(std::move(*refusal));
-                registry_.report(id, std::get<Finding>(std::move(read)), grant, answered(done, no_check));
+                registry_.report(id, std::get<Finding>(std::move(read)), client, grant,
+                                 answered(done, no_check));
               });
   }
 }
@@ -131,7 +132,7 @@ void AgentCalls::register_service(const http::Request& request, std::string_view
     if (auto* refusal = std::get_if<http::Response>(&read)) return done(std::move(*refusal));
     auto& [service, checks] = std::get<ServiceRegistration>(read);
     for (auto& one : checks) one.check.client = client;
-    registry_.add(std::move(service), std::move(checks), replaces_checks, {.bytes = bytes}, grant,
+    registry_.add(std::move(service), std::move(checks), replaces_checks, {.bytes = bytes}, client, grant,
                   answered(done, {}));
   };
   read_body(service_.workers(), request, read_service, std::move(add));
@@ -172,8 +173,9 @@ void AgentCalls::deregister_external(const http::Request& request, Reply done) {
             std::move(remove));
 }
 
-void AgentCalls::maintain(const std::string& service_id, std::string_view query,
-                          const service::GrantPtr& grant, Reply done) {
+void AgentCalls::maintain(const std::string& service_id, std::string_view query, const http::Request& request,
+                          Reply done) {
+  const service::GrantPtr& grant = request.grant;
   // python-consul passes Python's True and False on as they are.
   const std::string enable = settings::lower_case(parameter(query, "enable"));
   if (enable != "true" && enable != "false")
@@ -183,7 +185,8 @@ void AgentCalls::maintain(const std::string& service_id, std::string_view query,
   check.id = is_of_node ? "_node_maintenance" : "_service_maintenance:" + service_id;
   if (enable == "false" && is_of_node)
     return registry_.remove_own_check(check.id, grant, answered(std::move(done), {}));
-  if (enable == "false") return registry_.remove_check(check.id, grant, answered(std::move(done), {}));
+  if (enable == "false")
+    return registry_.remove_check(check.id, request.client, grant, answered(std::move(done), {}));
   check.name = is_of_node ? "Node Maintenance Mode" : "Service Maintenance Mode";
   check.kind = catalog::Check::Kind::maintenance;
   std::string reason = parameter(query, "reason");
@@ -191,6 +194,7 @@ void AgentCalls::maintain(const std::string& service_id, std::string_view query,
     reason = std::string("Maintenance mode is enabled for this ") + (is_of_node ? "node" : "service") +
              ", but no reason was provided.";
   check.notes = reason;
+  check.client = request.client;
   registry_.add_check(service_id, {check, Finding{Health::critical, std::move(reason), wall_clock_ms()}}, {},
                       grant, answered(std::move(done), "Unknown service \"" + service_id + "\""));
 }

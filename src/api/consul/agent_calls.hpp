@@ -33,7 +33,7 @@ class AgentCalls {
   void register_external(const http::Request& request, Reply done);
   void deregister_external(const http::Request& request, Reply done);
   // An empty id stands for this member.
-  void maintain(const std::string& service_id, std::string_view query, const service::GrantPtr& grant,
+  void maintain(const std::string& service_id, std::string_view query, const http::Request& request,
                 Reply done);
 
   service::Service& service_;

@@ -126,7 +126,7 @@ class SessionQuestion : public Question {
   std::vector<const Session*> find(const state::Sessions& sessions) const {
     std::vector<const Session*> found;
     const auto add = [&](const Session& session) {
-      if (session.name != catalog::own_session_name && !is_lease(session.id)) found.push_back(&session);
+      if (session.name != check_session_name && !is_lease(session.id)) found.push_back(&session);
     };
     if (call_.starts_with(info)) {
       const auto id = session_id_in(std::string_view(call_).substr(info.size()));

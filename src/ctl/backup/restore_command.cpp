@@ -19,6 +19,7 @@
 #include "ctl/disk/ownership.hpp"
 #include "ctl/progress_line.hpp"
 #include "ctl/table.hpp"
+#include "protocol/catalog_names.hpp"
 #include "settings/shell_word.hpp"
 
 namespace bellwether::ctl {
@@ -32,12 +33,10 @@ std::string line_of_names(std::string text, const std::vector<std::string>& name
 // A client renews its restored lease as usual, and so never learns that a lock which it took later is free again.
 std::string warning_about_locks(const state::Sessions& sessions) {
   constexpr std::size_t listed_max = 10;
-  if (sessions.size() == 0) return "";
-  std::string text =
-      "restart the clients of these " + std::to_string(sessions.size()) + " restored leases and sessions:\n";
+  std::string text;
   std::size_t count = 0;
   sessions.visit_opened_after(0, [&](const Session& session) {
-    if (++count > listed_max) return;
+    if (session.name == check_session_name || ++count > listed_max) return;
     std::string line =
         is_lease(session.id) ? "lease " + hex_of(session.id.low, 16) : "session " + to_string(session.id);
     if (!session.name.empty()) line += ", named " + session.name;
@@ -48,7 +47,16 @@ std::string warning_about_locks(const state::Sessions& sessions) {
     });
     text += "  " + printable(line) + "\n";
   });
-  return count > listed_max ? text + "  and " + std::to_string(count - listed_max) + " more\n" : text;
+  if (count == 0) return "";
+  if (count > listed_max) text += "  and " + std::to_string(count - listed_max) + " more\n";
+  return "restart the clients of these " + std::to_string(count) + " restored leases and sessions:\n" + text;
+}
+
+std::string warning_about_services(const state::Store& store) {
+  if (store.keys().summary_of_range(keys_with_prefix(std::string(service_id_prefix))).keys == 0) return "";
+  return "register all services again: they belong to the former members, and those without an Address are "
+         "deregistered "
+         "as soon as the node starts\n";
 }
 
 std::string how_to_start(const Options& options, const backup::Contents& contents,
@@ -103,7 +111,8 @@ std::string what_was_restored(const Options& options, const backup::Contents& co
   text +=
       line_of_names("warning: these topics may use offsets again, so reset consumers that store their own:",
                     restored.topics_that_repeat_offsets);
-  return text + warning_about_locks(restored.state.store().sessions());
+  return text + warning_about_services(restored.state.store()) +
+         warning_about_locks(restored.state.store().sessions());
 }
 
 // A node that runs as a user of its own could not open what root has written. Returns false if that remains so.

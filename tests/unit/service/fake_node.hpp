@@ -42,13 +42,14 @@ class FakeStore : public StoreService {
   Revision known_revision() override { return own_copy.value_or(store).revision(); }
   void renew(const SessionId& session, OnRenewed done) override {
     if (error) return done(tl::unexpected(*error));
+    if (on_renewal) on_renewal(session);
     done(store.sessions().find(session) != nullptr);
   }
   void ask_time_left(const SessionId& session, OnTimeLeft done) override {
     if (error) return done(tl::unexpected(*error));
     const Session* found = store.sessions().find(session);
     std::optional<std::uint64_t> left;
-    if (found != nullptr) left = found->ttl_ms;
+    if (found != nullptr) left = time_left ? time_left(*found) : found->ttl_ms;
     done(left);
   }
   WorkService& workers() override { return *work; }
@@ -72,6 +73,8 @@ class FakeStore : public StoreService {
   state::Store store;
   std::optional<state::Store> own_copy;  // of a member that is behind
   std::function<void()> before_next_read;
+  std::function<void(const SessionId&)> on_renewal;
+  std::function<std::uint64_t(const Session&)> time_left;
   std::optional<state::Store> overtaken;
   Revision told = 1;
   bool ends = false;

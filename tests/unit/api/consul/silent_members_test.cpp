@@ -142,11 +142,23 @@ TEST_F(AbsencesTest, ARemovedMemberTakesAlongWhatCannotDoWithoutIt) {
 
 TEST_F(AbsencesTest, ARestoredClusterKeepsWhatTheMembersOfItsBackupHad) {
   open_sessions();
-  add_service(R"("Port":80)");
+  add_service(R"("Address":"10.0.0.2","Port":80)");
   is_removed = true;
   let_pass(minutes(6));
   EXPECT_EQ(sessions().size(), 4U);
   EXPECT_THAT(listed("/v1/catalog/service/web", "/ServiceID"), ElementsAre("web"));
+}
+
+// Such an instance once passed with an empty address, and its program had no reason to register again.
+TEST_F(AbsencesTest, ARestoredClusterDeregistersTheInstancesThatHadTheAddressOfTheirMember) {
+  add_service(check);
+  put("/v1/agent/service/register", R"({"Name":"web","ID":"here"})");
+  put("/v1/catalog/register",
+      R"({"Node":"rds","Address":"192.0.2.7","Service":{"Service":"web","ID":"external"}})");
+  is_removed = true;
+  let_pass(seconds(2));
+  EXPECT_THAT(listed("/v1/catalog/service/web", "/ServiceID"), ElementsAre("external", "here"));
+  EXPECT_EQ(put("/v1/agent/check/pass/service:web", "").status, 404);
 }
 
 // 172.17.0.2 is the first container of every Docker host.

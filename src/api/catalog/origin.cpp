@@ -1,0 +1,61 @@
+#include "api/catalog/origin.hpp"
+
+#include <algorithm>
+#include <span>
+#include <string>
+
+#include "base/ascii.hpp"
+#include "base/checksum.hpp"
+
+namespace bellwether::catalog {
+namespace {
+
+bool names_no_other_machine(std::string_view host) {
+  return host.empty() || host.starts_with("127.") || host.starts_with("::ffff:127.") || host == "::1" ||
+         host == "[::1]" || ascii::lower_case(host) == "localhost";
+}
+
+Origin origin_at(NodeId member, std::string_view client, const Members& members) {
+  if (names_no_other_machine(client) || members.learners.contains(member)) return Origin::none;
+  return Origin{Checksum::of(std::as_bytes(std::span(client)), 0) | 1};
+}
+
+// Containers on different hosts often share an address, and the name is the default of the id.
+bool identifies_its_program(const Service& service) {
+  return service.id != service.name && !names_no_other_machine(service.address);
+}
+
+// Older releases store the client's address only in the checks.
+bool comes_from(const Instance& instance, Origin origin, const Members& members) {
+  if (instance.origin != Origin::none) return instance.origin == origin;
+  return identifies_its_program(instance.service) &&
+         std::ranges::any_of(instance.service.checks, [&](const Check& check) {
+           return origin_at(instance.member, check.client, members) == origin;
+         });
+}
+
+// Two services without an address of their own may still run on one machine, beside two members.
+std::string host_of_instance(const Instance& instance, const Members& members) {
+  return instance.service.address.empty() ? members.host_of(instance.member) : instance.service.address;
+}
+
+}  // namespace
+
+Origin origin_of(std::string_view client, const Members& members) {
+  return origin_at(members.self, client, members);
+}
+
+Origin origin_of(const Service& service, std::string_view client, const Members& members) {
+  return identifies_its_program(service) ? origin_of(client, members) : Origin::none;
+}
+
+bool replaces(const Instance& next, const Instance& known, const Members& members) {
+  if (known.member == next.member) return true;
+  if (known.service.port != next.service.port ||
+      host_of_instance(known, members) != host_of_instance(next, members))
+    return false;
+  return members.is_absent(known.member) ||
+         (next.origin != Origin::none && comes_from(known, next.origin, members));
+}
+
+}  // namespace bellwether::catalog
