@@ -5,8 +5,10 @@
 #include "api/http/calls.hpp"
 #include "api/http/message_query.hpp"
 #include "api/http/query_names.hpp"
+#include "api/http/topics/job_query.hpp"
 #include "base/assert.hpp"
 #include "input.hpp"
+#include "protocol/job_calls.hpp"
 
 namespace {
 
@@ -21,6 +23,23 @@ void look_up(std::string_view query, std::string_view name) {
   BELLWETHER_ASSERT(query.find(value->empty() ? name : std::string_view(written)) != std::string_view::npos);
 }
 
+void read_as_job_call(const std::string& action, const std::string& query) {
+  http::Request request;
+  request.target = "/v1/groups/mailers/emails/" + action + "?" + query;
+  const auto call = http::read_job_call(request);
+  if (!call) {
+    BELLWETHER_ASSERT(call.error().status == 400 && !call.error().why.message.empty());
+    return;
+  }
+  BELLWETHER_ASSERT(call->limit <= jobs_per_call_max && call->wait_ms <= job_wait_ms_max);
+  BELLWETHER_ASSERT(call->receipts.size() <= jobs_per_call_max &&
+                    call->receipts.empty() == (action == "take"));
+  for (const std::string& text : call->receipts) {
+    const auto receipt = JobReceipt::read(text, "");
+    BELLWETHER_ASSERT(!receipt || receipt->text("") == text);
+  }
+}
+
 }  // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
@@ -31,6 +50,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   if ((with & 2) != 0) request.headers.push_back({"last-event-id", input.text(input.byte() % 32)});
   const std::string query = input.text(size);
   for (const std::string_view name : {"from", "limit", "follow", "verbose", ""}) look_up(query, name);
+  for (const char* action : {"take", "accept"}) read_as_job_call(action, query);
   const auto read = http::read_message_query(request, query, 1'800'000'000'000);
   if (const auto* refusal = std::get_if<http::Refusal>(&read)) {
     BELLWETHER_ASSERT(refusal->status == 400 && !refusal->why.message.empty());

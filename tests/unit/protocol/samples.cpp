@@ -122,6 +122,11 @@ void add_requests(std::vector<Sample>& all) {
   all.push_back({VerifyBucketAnswer{3, 1, false, 2, 70, 90, {"gone"}, "slow"},
                  R"({"type":"verifying-bucket","term":3,"ticket":1,"done":false,"objects":2,"read_bytes":70,)"
                  R"("total_bytes":90,"losses":["gone"],"problem":"slow"})"});
+  all.push_back(
+      {JobsRequest{JobsRequest::Action::take, Bytes::copy_of("mailers"), "emails", 5, 20000},
+       R"({"type":"call-jobs","action":"take","log":"emails","limit":5,"wait_ms":20000,"bytes":7})"});
+  all.push_back({JobsRequest{JobsRequest::Action::renew, Bytes::copy_of("mailers"), "emails", 0, 0, {"ab"}},
+                 R"({"type":"call-jobs","action":"renew","log":"emails","receipts":["ab"],"bytes":7})"});
   all.push_back({BackupRequest{}, R"({"type":"backup"})"});
   all.push_back({BackupRequest{.level = 3}, R"({"type":"backup","level":3})"});
   all.push_back({BackupRequest{.after = 99, .ballot = {4, 0, NodeId{3}}},
@@ -199,6 +204,11 @@ void add_answers(std::vector<Sample>& all) {
   all.push_back({LogMessages{{{1, 12, 1, 1700000000123}, {0, 3, 1, 1700000000124, true}}, messages.body},
                  R"({"type":"log-messages","runs":[{"part":1,"offset":12,"count":1,"time":1700000000123},)"
                  R"({"part":0,"offset":3,"count":1,"time":1700000000124,"detailed":true}],"bytes":10})"});
+  all.push_back({JobsAnswer{30000, {{2, "ab"}}, {{{1, 12, 1, 9}}, {Bytes::copy_of(message_bytes("a"))}}},
+                 R"({"type":"jobs","lock_ms":30000,"jobs":[{"attempt":2,"receipt":"ab"}],)"
+                 R"("runs":[{"part":1,"offset":12,"count":1,"time":9}],"bytes":5})"});
+  all.push_back({JobsAnswer{30000, {}, {}, {"ab"}, "done"},
+                 R"({"type":"jobs","lock_ms":30000,"jobs":[],"refused":["ab"],"why":"done","runs":[]})"});
   all.push_back({ReadPlace{LogId{7}, {4, 13}}, R"({"type":"place","log_id":7,"next":[4,13]})"});
   all.push_back({ReadPlace{LogId{7}, {4}, nothing_new.leader, "limit"},
                  R"({"type":"place","log_id":7,"next":[4],"leader":{"id":3,"address":"127.0.0.1:8003"},)"

@@ -83,6 +83,12 @@ TEST(ShareGroups, OnlyTheirCommandsNeedTheirLevel) {
   EXPECT_EQ(level_of(command::DeleteOffsets{"g", {}, as_share}), state::share_groups_level);
   EXPECT_EQ(level_of(command::StoreAssignment{"g", as_share}), state::share_groups_level);
   EXPECT_EQ(level_of(ConfigureGroup{"g", ""}), state::share_groups_level);
+  EXPECT_EQ(level_of(ConfigureGroup{"g", "share.delivery.count.limit=3\n"}), state::share_groups_level);
+  for (const std::string name : {"share.retry.backoff.ms", "share.retry.backoff.max.ms",
+                                 "share.worker.max.record.locks", "share.delivery.delay.ms"}) {
+    EXPECT_EQ(level_of(ConfigureGroup{"g", name + "=1\n"}), state::jobs_level);
+    EXPECT_EQ(level_of(ConfigureGroup{"g", name + "\n"}), state::share_groups_level);
+  }
 }
 
 TEST(ShareGroups, AWindowHasTheDocumentedBytes) {

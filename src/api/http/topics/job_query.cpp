@@ -15,8 +15,8 @@ namespace bellwether::http {
 namespace {
 
 tl::expected<JobsRequest, Refusal> with_take_parameters(JobsRequest call, std::string_view query) {
-  constexpr std::array<std::string_view, 2> names = {"limit", "wait"};
-  if (auto refusal = refuse_misspelt(query, names)) return tl::unexpected(*std::move(refusal));
+  constexpr std::array<std::string_view, 2> parameters = {"limit", "wait"};
+  if (auto refusal = refuse_misspelt(query, parameters)) return tl::unexpected(*std::move(refusal));
   call.limit = number_of(query_value(query, "limit").value_or("1")).value_or(0);
   if (call.limit < 1 || call.limit > jobs_per_call_max)
     return not_understood("limit is not a number from 1 to 100", "take more jobs by several calls");

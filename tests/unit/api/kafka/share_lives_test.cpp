@@ -1,5 +1,6 @@
 // Random lives of a share group (docs/internals/share-groups.md). Responses are lost, writes come late or find no space,
 // reads fail, workers crash, leaders change, retention deletes records, the group is reset and its topic is created again.
+// One worker calls by HTTP, and every other life has a back-off, a worker limit and a delay.
 //
 // At every step: a delivery has only records from after the subscription, and none whose accept was confirmed before the
 // fetch began. At the end each record was accepted, has a dead letter, or was deleted.
@@ -9,6 +10,7 @@
 
 #include "api/kafka/groups/coordinator.hpp"
 #include "api/kafka/share/share_group.hpp"
+#include "protocol/job_calls.hpp"
 #include "records/markers.hpp"
 
 namespace bellwether::kafka::share_lives_test {
@@ -29,6 +31,8 @@ struct Worker {
   std::vector<Job> jobs = {};
   // The group had been reset this often when the jobs came.
   int resets = 0;
+  // An HTTP worker has got its jobs as this owner.
+  LockOwner owner = LockOwner::none;
 };
 using WorkerPtr = std::shared_ptr<Worker>;
 
@@ -38,6 +42,11 @@ class Life final : public ShareHost {
     store_.run(command::ConfigureGroup{"g",
                                        "errors.deadletterqueue.topic.name=letters\nshare.partition.max."
                                        "record.locks=100\nshare.record.lock.duration.ms=2000\n"});
+    if (seed % 2 == 0) {
+      store_.run(command::ConfigureGroup{
+          "g", "share.delivery.delay.ms=600\nshare.retry.backoff.ms=200\nshare.worker.max.record.locks=7\n"});
+      worker_limit_ = 7;
+    }
     recreate_topic();
     for (int count = 0; count < 5; ++count) produce();
     jobs_.clear();
@@ -124,6 +133,7 @@ class Life final : public ShareHost {
     const auto count = static_cast<std::uint32_t>(is_marker ? 1 : 1 + random_() % 12);
     batches.push_back({id, bounds.end_offset, count, is_marker, 0, 0,
                        is_marker ? records::control_batch({}, true, 0) : Bytes::of("jobs")});
+    batches.back().time_ms = now_ms_;
     for (std::uint32_t at = 0; at < count && !is_marker; ++at) jobs_.insert({id, bounds.end_offset + at});
     bounds.end_offset += count;
     wake_watchers();
@@ -164,6 +174,7 @@ class Life final : public ShareHost {
   std::uint64_t count_deleted(PartitionId /*id*/, Offset first, Offset end) const override {
     return end - first;
   }
+  std::uint64_t now_ms() const override { return now_ms_; }
   void warn(const std::string& /*line*/) override {}
 
   Subscription call_later(Steps& steps, std::function<void()> callback) {
@@ -208,6 +219,7 @@ class Life final : public ShareHost {
 
   void tick() {
     coordinator_->load_groups(store_);
+    now_ms_ += 200;
     coordinator_->advance(200);
     settle();
   }
@@ -270,6 +282,7 @@ class Life final : public ShareHost {
 
   void request(const WorkerPtr& worker) {
     if (worker->is_waiting) return;
+    if (worker == workers_.back()) return call_by_http(worker);
     ShareRequest request;
     request.member_id = worker->id;
     request.share_session_epoch = worker->epoch;
@@ -278,11 +291,37 @@ class Life final : public ShareHost {
       worker->epoch = session ? worker->epoch + 1 : 0;
       worker->is_waiting = session.has_value();
       if (session)
-        worker->jobs.empty() ? fetch(worker, group, **session)
+        worker->jobs.empty() ? fetch(worker, group, (*session)->owner)
                              : acknowledge(worker, group, (*session)->owner);
     };
     in_group(enter, Coordinator::IfAbsent::load);
     settle();
+  }
+
+  // The worker keeps its receipts through failovers and resets.
+  void call_by_http(const WorkerPtr& worker) {
+    const auto call = [&](ShareGroup& group) {
+      group.keep_for_http_workers();
+      worker->is_waiting = true;
+      if (!worker->jobs.empty()) return acknowledge(worker, group, worker->owner);
+      worker->owner = LockOwner{JobReceipt::owner_mark | ++clock_};
+      fetch(worker, group, worker->owner);
+    };
+    in_group(call, Coordinator::IfAbsent::load);
+    settle();
+  }
+
+  bool is_applied(const Worker& worker, ShareGroup& group, const Job& job, AcknowledgeType type,
+                  LockOwner owner) {
+    ShareQueue& queue = group.queue();
+    if (owner == worker.owner) {
+      if (!queue.has_start(job.first)) return false;
+      if (one_in(4)) queue.settle(job.first, job.second, AcknowledgeType::renew, group.lock_for(owner));
+      return !queue.settle(job.first, job.second, type, group.lock_for(owner));
+    }
+    const auto offset = static_cast<std::int64_t>(job.second);
+    const AcknowledgementBatch batch{offset, offset, Bytes::of(std::string(1, static_cast<char>(type)))};
+    return queue.acknowledge(job.first, {&batch, 1}, group.lock_for(owner)) == Code::none;
   }
 
   void acknowledge(const WorkerPtr& worker, ShareGroup& group, LockOwner owner) {
@@ -290,10 +329,7 @@ class Life final : public ShareHost {
     for (const Job& job : std::exchange(worker->jobs, {})) {
       auto type = AcknowledgeType::accept;
       if (fault(5)) type = one_in(4) ? AcknowledgeType::reject : AcknowledgeType::release;
-      const auto offset = static_cast<std::int64_t>(job.second);
-      const AcknowledgementBatch batch{offset, offset, Bytes::of(std::string(1, static_cast<char>(type)))};
-      if (group.queue().acknowledge(job.first, {&batch, 1}, group.lock_for(owner)) == Code::none &&
-          type == AcknowledgeType::accept)
+      if (is_applied(*worker, group, job, type, owner) && type == AcknowledgeType::accept)
         accepted.push_back(job);
     }
     finished_.insert(accepted.begin(), accepted.end());
@@ -305,12 +341,12 @@ class Life final : public ShareHost {
   }
 
   // A fetch for all partitions may wait without a timeout, so a missed wakeup leaves jobs unfinished.
-  void fetch(const WorkerPtr& worker, ShareGroup& group, const ShareSession& session) {
+  void fetch(const WorkerPtr& worker, ShareGroup& group, LockOwner owner) {
     std::vector<PartitionId> wanted = partitions();
     std::erase_if(wanted, [&](PartitionId id) { return !group.queue().has_start(id); });
     const auto records_max = static_cast<std::uint32_t>(1 + random_() % 20);
-    const auto deliver = [this, worker, records_max, began = ++clock_, identity = group.identity(),
-                          owner = session.owner](const ShareQueue::Claim& claim, service::ReadResult result) {
+    const auto deliver = [this, worker, records_max, began = ++clock_, identity = group.identity(), owner](
+                             const ShareQueue::Claim& claim, service::ReadResult result) {
       worker->is_waiting = false;
       in_group([&](ShareGroup& same) {
         if (same.identity() != identity) return;
@@ -318,10 +354,12 @@ class Life final : public ShareHost {
                 began);
       });
     };
-    group.queue().wait({wanted, records_max, wanted == partitions(), [this, deliver](const auto& claim) {
+    group.queue().wait({wanted, records_max, wanted == partitions(),
+                        [this, deliver](const auto& claim) {
                           const ShareQueue::Claim claimed = claim.value_or(ShareQueue::Claim());
                           soon_.emplace_back(std::bind_front(deliver, claimed, read(claimed)));
-                        }});
+                        },
+                        owner});
   }
 
   void receive(Worker& worker, const ShareQueue::Acquired& acquired, std::uint64_t began) {
@@ -333,6 +371,7 @@ class Life final : public ShareHost {
           worker.jobs.emplace_back(id, offset);
       }
     }
+    EXPECT_LE(worker.jobs.size(), worker_limit_);
     for (const Job& job : worker.jobs) {
       EXPECT_TRUE(jobs_.contains(job)) << job.second << " is no job";
       EXPECT_FALSE(confirmed_.contains(job) && confirmed_.at(job) < began) << job.second << " came again";
@@ -353,6 +392,8 @@ class Life final : public ShareHost {
   Steps watchers_;
   std::array<WorkerPtr, 4> workers_;
   std::uint64_t clock_ = 0;
+  std::uint64_t now_ms_ = 1'000'000;
+  std::size_t worker_limit_ = SIZE_MAX;
   int resets_ = 0;
   std::set<Job> jobs_;
   std::set<Job> finished_;

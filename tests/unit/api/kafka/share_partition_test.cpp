@@ -5,6 +5,8 @@
 
 #include <random>
 
+#include "protocol/job_calls.hpp"
+
 namespace bellwether::kafka::share_partition_test {
 namespace {
 
@@ -12,6 +14,8 @@ using enum AcknowledgeType;
 
 constexpr RecordLock ann{LockOwner{1}, 100};
 constexpr RecordLock bob{LockOwner{2}, 200};
+constexpr RecordLock by_http{LockOwner{JobReceipt::owner_mark | 1U}, 100};
+constexpr RecordLock other_by_http{LockOwner{JobReceipt::owner_mark | 2U}, 300};
 constexpr Offset after_restore = 250'000'000'000'000;
 
 AcknowledgementBatch range(std::int64_t first, std::int64_t last, const std::vector<AcknowledgeType>& types) {
@@ -47,7 +51,8 @@ struct SharePartitionRules : testing::Test {
   }
 
   ShareSettings settings;
-  SharePartition partition{settings, 0, {}};
+  LockLedger ledger;
+  SharePartition partition{settings, ledger, 0, {}};
 };
 
 TEST_F(SharePartitionRules, OnlyTheStrictModeAndTheWindowSplitABatch) {
@@ -91,6 +96,125 @@ TEST_F(SharePartitionRules, ARecordThatCrashesItsWorkersFailsNoOthers) {
   EXPECT_EQ(partition.totals().skipped, 1U);
 }
 
+TEST_F(SharePartitionRules, AWorkerThatFetchesAheadGetsNoLastAttemptAndNothingBesideOne) {
+  for (int attempt = 1; attempt < settings.attempts; ++attempt) {
+    deliver({0, 1});
+    crash();
+  }
+  EXPECT_EQ(deliver({1, 2}), "1-1#1");
+  EXPECT_EQ(deliver({0, 1}), "");
+  acknowledge(1, 1, accept);
+  EXPECT_EQ(deliver({0, 1}), "0-0#5");
+  EXPECT_EQ(deliver({2, 3}), "");
+  EXPECT_EQ(deliver({2, 3}, {bob, 500}), "2-2#1");
+}
+
+TEST_F(SharePartitionRules, TheBackOffDoublesUpToItsMaximumWhileOtherRecordsGoOn) {
+  settings.backoff_ms = 10;
+  settings.backoff_ms_max = 35;
+  std::uint64_t now = 1;
+  Offset fresh = 1;
+  deliver({0, 1});
+  for (const std::uint64_t wait : {10U, 20U, 35U, 35U}) {
+    acknowledge(0, 0, release);
+    store();
+    partition.expire(now);
+    partition.expire((now += wait) - 1);
+    EXPECT_EQ(deliver({0, fresh + 1}), std::to_string(fresh) + "-" + std::to_string(fresh) + "#1");
+    acknowledge(static_cast<std::int64_t>(fresh), static_cast<std::int64_t>(fresh), accept);
+    EXPECT_FALSE(ledger.is_empty());
+    partition.expire(now);
+    EXPECT_EQ(deliver({0, 1}), "0-0#" + std::to_string(++fresh));
+  }
+  acknowledge(0, 0, release);
+  EXPECT_EQ(partition.totals().skipped, 1U);
+  EXPECT_TRUE(ledger.is_empty());
+}
+
+TEST_F(SharePartitionRules, ANewLeaderBeginsTheBackOffAgain) {
+  settings.backoff_ms = 10;
+  deliver({0, 1});
+  crash();
+  LockLedger next_ledger;
+  SharePartition next(settings, next_ledger, 0, store());
+  for (const auto& [now, available] : {std::pair(500U, 0U), {509U, 0U}, {510U, 1U}}) {
+    next.expire(now);
+    EXPECT_EQ(next.available(1).count, available);
+  }
+}
+
+TEST_F(SharePartitionRules, TheWorkerLimitSplitsABatchAndCountsAllPartitions) {
+  settings.worker_locks_max = 3;
+  SharePartition other(settings, ledger, 0, {});
+  Delivery delivery{ann, 1, false};
+  std::vector<AcquiredRecords> acquired;
+  other.lock(0, 10, delivery, acquired);
+  EXPECT_EQ(deliver({0, 10}), "0-1#1");
+  EXPECT_EQ(deliver({0, 10}), "");
+  EXPECT_EQ(deliver({0, 10}, {bob, 1}), "2-2#1");
+  acknowledge(0, 0, accept);
+  EXPECT_EQ(deliver({0, 10}), "3-3#1");
+}
+
+TEST_F(SharePartitionRules, AReceiptAppliesToItsOwnLock) {
+  deliver({0, 4}, {by_http, 4});
+  for (const auto& [offset, type] : {std::pair(0U, accept), {1U, reject}, {2U, release}, {3U, renew}})
+    EXPECT_EQ(partition.settle(offset, type, {by_http.owner, 200}), std::nullopt);
+  store();
+  partition.expire(199);
+  EXPECT_EQ(std::tuple(partition.start(), partition.totals().skipped, deliver({0, 4})),
+            std::tuple(2U, 1U, "2-2#2"));
+}
+
+TEST_F(SharePartitionRules, AReceiptOutlivesAFailover) {
+  for (const auto& [offset, type] : {std::pair(0U, accept), {1U, reject}, {2U, release}, {3U, renew}})
+    EXPECT_EQ(partition.settle(offset, type, by_http), std::nullopt);
+  store();
+  EXPECT_EQ(std::tuple(partition.start(), partition.totals().skipped, deliver({0, 4})),
+            std::tuple(2U, 1U, "2-2#1"));
+  EXPECT_EQ(partition.settle(settings.window + 2, accept, by_http), ReceiptRefusal::not_delivered);
+}
+
+TEST_F(SharePartitionRules, AReceiptChangesNeitherAnotherWorkersJobNorAFinishedOne) {
+  settings.dead_letter_topic = "letters";
+  deliver({0, 4}, {other_by_http, 4});
+  for (const auto& [offset, type] : {std::pair(0U, accept), {2U, accept}, {3U, reject}})
+    partition.settle(offset, type, other_by_http);
+  const std::string before = store();
+  for (const AcknowledgeType type : {accept, reject, release, renew}) {
+    EXPECT_EQ(partition.settle(1, type, by_http), ReceiptRefusal::locked_by_another);
+    for (const Offset finished : {0U, 2U, 3U}) {
+      EXPECT_EQ(partition.settle(finished, type, by_http),
+                type == renew ? std::optional(ReceiptRefusal::finished) : std::nullopt);
+    }
+  }
+  EXPECT_EQ(std::tuple(store(), partition.locked()), std::tuple(before, 1U));
+}
+
+TEST_F(SharePartitionRules, ALockCountsAsOverrunOnlyIfItsWorkerIsKnownToLive) {
+  deliver({0, 1});
+  deliver({1, 2}, {by_http, 1});
+  partition.expire(100);
+  EXPECT_EQ(partition.take_overruns(), 1U);
+  partition.settle(1, accept, by_http);
+  EXPECT_EQ(partition.take_overruns(), 1U);
+}
+
+TEST(JobReceipts, OnlyTheVeryTextIsReadAndOnlyForItsGroupAndTopic) {
+  const JobReceipt receipt{PartitionId{7}, after_restore, JobReceipt::owner_mark | 5U};
+  const std::string text = receipt.text("mailers");
+  EXPECT_EQ(JobReceipt::read(text, "mailers"), receipt);
+  EXPECT_EQ(JobReceipt::read(text, "billing"), std::nullopt);
+  for (std::size_t at = 0; at < text.size(); ++at) {
+    std::string changed = text;
+    changed[at] = text[at] == '0' ? '1' : '0';
+    EXPECT_EQ(JobReceipt::read(changed, "mailers"), std::nullopt);
+    EXPECT_EQ(JobReceipt::read(text.substr(0, at), "mailers"), std::nullopt);
+  }
+  const JobReceipt of_a_session{PartitionId{7}, 0, 1};
+  EXPECT_EQ(JobReceipt::read(of_a_session.text("mailers"), "mailers"), std::nullopt);
+}
+
 TEST_F(SharePartitionRules, ARenewalPostponesTheExpiryUnlessItIsTurnedOff) {
   deliver({0, 2});
   EXPECT_EQ(acknowledge(1, 1, renew, {ann.owner, 300}), Code::none);
@@ -127,7 +251,7 @@ TEST_F(SharePartitionRules, AFailedRecordOutlivesRetentionAndAFailover) {
   partition.lose_before(10, count);
   EXPECT_EQ(acknowledge(2, 2, accept), Code::none);
 
-  SharePartition next(settings, partition.start(), store());
+  SharePartition next(settings, ledger, partition.start(), store());
   const auto failed = next.failed();
   ASSERT_EQ(failed.size(), 1U);
   EXPECT_EQ(std::tuple(failed[0].offset, failed[0].state, failed[0].attempts),

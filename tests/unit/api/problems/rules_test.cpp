@@ -65,7 +65,8 @@ class Rules : public testing::Test {
     const state::TopicsView::Viewer viewer{
         [](std::string_view) { return true; }, [this](PartitionId) { return first_kept; },
         [](const auto&) { return state::TopicsView::Assignment{.topics = {"orders"}}; }};
-    return {state::TopicsView(topics, viewer), groups, transactions, now_ms(), dead_letter_topics_in(topics)};
+    return {state::TopicsView(topics, viewer), groups,        transactions, now_ms(),
+            dead_letter_topics_in(topics),     expiring_locks};
   }
   Report report() {
     Report result(query, read_silences(node.keys.store, now_ms()));
@@ -107,6 +108,7 @@ class Rules : public testing::Test {
   state::ConsumerGroups groups;
   state::Transactions transactions = state::Transactions();
   Offset first_kept = 0;
+  std::map<std::string, std::uint64_t> expiring_locks;
   service::FakeNode node;
   service::ProblemQuery query;
   History history;
@@ -470,6 +472,55 @@ TEST_F(QueueRules, AJobMayTakeAsLongAsItsLock) {
   configure("share.record.lock.duration.ms", "600000");
   EXPECT_EQ(found(689s), "");
   EXPECT_EQ(found(1s), "stalled-group mailers");
+}
+
+TEST_F(QueueRules, AJobMayWaitForItsDelayAndItsLongestBackOff) {
+  configure("share.retry.backoff.ms", "10000");
+  configure("share.delivery.delay.ms", "300000");
+  EXPECT_EQ(found(90s + 30s + 80s + 299s), "");
+  EXPECT_EQ(found(1s), "stalled-group mailers");
+}
+
+TEST_F(QueueRules, APartitionMayWaitForItsTurnUnlessItsWindowIsFull) {
+  configure("share.partition.max.record.locks", "100");
+  ASSERT_TRUE(topics.set({"orders", 2}, TopicId{200}));
+  const PartitionId second = topics.find("orders")->partitions.at(1);
+  ASSERT_NE(topics.place({.count = 10, .part = second, .offset = 0}, true), nullptr);
+  Offset next = 0;
+  const auto finish_a_job_elsewhere = [&] {
+    EXPECT_FALSE(groups.run(command::CommitOffsets{"mailers", {{second, ++next}}, false, fence}));
+    return found(100s);
+  };
+  for (int round = 0; round < 3; ++round) EXPECT_EQ(finish_a_job_elsewhere(), "");
+  append("orders", 100);
+  store(0, done_after_first(99));
+  EXPECT_EQ(finish_a_job_elsewhere(), "");
+  EXPECT_EQ(finish_a_job_elsewhere(), "stalled-group mailers");
+}
+
+TEST_F(QueueRules, FailedJobsAreListedForAnHour) {
+  store(10, {.totals = {.dead_letters = 7}, .runs = {}});
+  EXPECT_EQ(found(), "failed-jobs mailers");
+  EXPECT_EQ(first().command, "bellwetherctl redrive mailers");
+  store(10, {.totals = {.dead_letters = 7, .skipped = 3}, .runs = {}});
+  EXPECT_EQ(found(59min), "failed-jobs mailers");
+  EXPECT_THAT(first().summary, HasSubstr("failed 10 jobs of orders, and has skipped 3"));
+  EXPECT_EQ(found(1min), "");
+}
+
+TEST_F(QueueRules, ExpiringLocksNeedAWorkerLimitAndThenALongerLock) {
+  expiring_locks["mailers"] = 40;
+  EXPECT_EQ(found(), "expiring-locks mailers");
+  EXPECT_THAT(first().command, HasSubstr("share.worker.max.record.locks=1"));
+  configure("share.worker.max.record.locks", "1");
+  EXPECT_THAT(first().command, HasSubstr("share.record.lock.duration.ms=60000"));
+}
+
+TEST_F(QueueRules, TheGroupOfARedriveNeverStalls) {
+  store(10, {});
+  commit("legacy", 0, "mailers.redrive");
+  commit("legacy", 0, "billing.redrive");
+  EXPECT_EQ(found(24h), "stalled-group billing.redrive");
 }
 
 TEST_F(QueueRules, LostJobsCountOnceAndStayListedAfterTheStartHasMoved) {

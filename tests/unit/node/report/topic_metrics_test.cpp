@@ -97,7 +97,7 @@ TEST_F(LogMetrics, DivideTheLagOfAShareGroupIntoItsJobs) {
   EXPECT_EQ(series_in(counted.text(), "bellwether_queue_waiting_jobs"), 0U);
 
   state::LockCounts::value_type locks;
-  locks["mailers"][partitions[0]] = 6;
+  locks["mailers"][partitions[0]].records = 6;
   counted.set_locks(locks);
   EXPECT_THAT(counted.text(), testing::AllOf(has("waiting_jobs", 15 + 3 - 6 - 2), has("running_jobs", 6)));
 
