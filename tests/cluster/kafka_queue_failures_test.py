@@ -196,7 +196,7 @@ class QueueRestored(BusyQueueTest, BackupTest):
         self.assertEqual({b"new": 1}, attempts_of(worker.take(1)))
 
 
-class QueueWithoutSpace(QueueTest):
+class FullDiskQueueTest(QueueTest):
     def start_on_small_disk(self) -> None:
         if os.geteuid() != 0:
             self.skipTest("only root can mount a small file system")
@@ -213,6 +213,8 @@ class QueueWithoutSpace(QueueTest):
             until(lambda body=body: self.node.ask({"type": "append", "count": 1}, body).get("code") == "disk-full",
                   "the node refuses messages")
 
+
+class QueueWithoutSpace(FullDiskQueueTest):
     def test_acknowledgements_go_on_and_dead_letters_wait(self) -> None:
         self.start_on_small_disk()
         worker = self.create_queue()

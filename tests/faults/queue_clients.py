@@ -10,6 +10,7 @@ from clients import Client
 from harness.cluster import Cluster
 from harness.curl import curl
 from harness.waiting import DEADLINE_S, until
+from http_worker import HttpWorker, TakenJob
 from kafka_test import one_part, part_in
 from queue_history import ATTEMPTS_MAX, Acknowledgement, DeadLetter, Delivery, JobId, QueueHistory, Verdict
 from small_kafka import API_VERSIONS, FETCH, LIST_OFFSETS, PRODUCE, Connection, batch
@@ -22,11 +23,13 @@ from traffic import LATEST, BreakableConnection
 GROUP, JOBS, LETTERS = "workers", "jobs", "dead-jobs"
 PARTITIONS = 2
 WORKERS = 5
+HTTP_WORKERS = 3
 LOCK_S = 2
 TIMEOUT_S = 5
 RETRY_S = 0.1
 CONFIGS = {**EARLIEST, "share.record.lock.duration.ms": 1000 * LOCK_S, "share.delivery.count.limit": ATTEMPTS_MAX,
            "errors.deadletterqueue.topic.name": LETTERS, "errors.deadletterqueue.copy.record.enable": "true"}
+JOB_CONFIGS = {"share.retry.backoff.ms": 50, "share.worker.max.record.locks": 100}
 TYPES: dict[Verdict, int] = {"accept": ACCEPT, "release": RELEASE, "reject": REJECT}
 # Every worker releases a job with this suffix, so the job uses up its attempts.
 HOPELESS = b" hopeless"
@@ -60,6 +63,10 @@ def has_share_groups(cluster: Cluster) -> bool:
     return has_topics and SHARE_FETCH.key in until(calls, "the node lists its calls")
 
 
+def has_http_workers(cluster: Cluster) -> bool:
+    return HttpWorker(cluster.nodes[0].address, GROUP, JOBS).post("accept") == 400
+
+
 class JobProducer(Client):
     every_s = RETRY_S
 
@@ -90,6 +97,70 @@ class UnreliableWorker(Client):
         super().__init__(*arguments)
         self.history = history
         self.mishaps: collections.Counter[str] = collections.Counter()
+
+    def stall_sometimes(self) -> None:
+        if self.random.random() < 0.02:
+            self.mishaps["stalls"] += 1
+            self.stopped.wait(LOCK_S * self.random.uniform(0.8, 1.5))
+
+    def crashes(self) -> bool:
+        crashes = bool(self.random.random() < 0.02)
+        self.mishaps["crashes"] += crashes
+        return crashes
+
+    def verdict_on(self, value: bytes) -> Verdict:
+        verdict: Verdict = self.random.choices(list(TYPES), weights=(92, 6, 2))[0]
+        return "release" if value.endswith(HOPELESS) else verdict
+
+
+class UnreliableHttpWorker(UnreliableWorker):
+    """Each call goes to any member, as through a load balancer."""
+
+    def anywhere(self) -> HttpWorker:
+        return HttpWorker(self.anyone(), GROUP, JOBS, TIMEOUT_S)
+
+    def step(self) -> None:
+        with contextlib.suppress(OSError):
+            worker, asked = self.anywhere(), time.monotonic()
+            status = worker.post(f"take?limit={self.random.choice((1, 10, 100))}&wait=500ms")
+            assert status in (200, 429, 503), worker.last
+            if status == 200 and worker.last:
+                self.history.deliveries.extend([Delivery(JobId(job["partition"], job["offset"]),
+                                                         job["message"].encode(), job["attempt"], asked)
+                                                for job in worker.last])
+                self.handle(worker.last)
+                return
+        self.stopped.wait(RETRY_S)
+
+    def handle(self, jobs: list[TakenJob]) -> None:
+        self.stall_sometimes()
+        if self.random.random() < 0.1:
+            self.anywhere().settle("renew", jobs)
+        by_verdict = collections.defaultdict(list)
+        for job in jobs:
+            by_verdict[self.verdict_on(job["message"].encode())].append(job)
+        for verdict, chosen in by_verdict.items():
+            if self.crashes():
+                return
+            self.settle(chosen, verdict)
+
+    def settle(self, jobs: list[TakenJob], verdict: Verdict) -> None:
+        applied: set[str] = set()
+        with contextlib.suppress(OSError):
+            worker = self.anywhere()
+            status = worker.settle(verdict, jobs)
+            assert status in (200, 409, 429, 503), worker.last
+            # The release of a job that a failover has unlocked succeeds, but ends no attempt (QU15).
+            if verdict != "release" and (status == 200 or "refused" in worker.last[0]):
+                applied = {job["receipt"] for job in jobs} - set(worker.last[0].get("refused", ()))
+        self.history.acknowledgements.extend([
+            Acknowledgement(JobId(job["partition"], job["offset"]), verdict, job["attempt"],
+                            time.monotonic() if job["receipt"] in applied else None) for job in jobs])
+
+
+class UnreliableKafkaWorker(UnreliableWorker):
+    def __init__(self, *arguments: Any) -> None:
+        super().__init__(*arguments)
         self.worker = self.new_worker()
 
     def new_worker(self) -> Worker:
@@ -116,22 +187,18 @@ class UnreliableWorker(Client):
         return jobs
 
     def handle(self, jobs: list[Job]) -> None:
-        if self.random.random() < 0.02:
-            self.mishaps["stalls"] += 1
-            self.stopped.wait(LOCK_S * self.random.uniform(0.8, 1.5))
+        self.stall_sometimes()
         by_verdict = collections.defaultdict(list)
         for job in jobs:
-            [verdict] = self.random.choices(list(TYPES), weights=(92, 6, 2))
-            by_verdict["release" if (job.value or b"").endswith(HOPELESS) else verdict].append(job)
+            by_verdict[self.verdict_on(job.value or b"")].append(job)
         for verdict, chosen in by_verdict.items():
-            if self.random.random() < 0.02:
+            if self.crashes():
                 self.crash()
             if self.worker.session_epoch == 0:
                 return
             self.acknowledge(chosen, verdict)
 
     def crash(self) -> None:
-        self.mishaps["crashes"] += 1
         self.close()
         self.worker = self.new_worker()
 
@@ -153,8 +220,12 @@ class WorkQueue:
     def __init__(self, cluster: Cluster, seed: int) -> None:
         self.history = QueueHistory()
         self.producer = JobProducer(self.history, "jobs", cluster.nodes, seed)
-        self.workers = [UnreliableWorker(self.history, f"worker{number}", cluster.nodes, seed)
-                        for number in range(WORKERS)]
+        kinds: list[type[UnreliableWorker]] = [UnreliableKafkaWorker] * WORKERS
+        self.configs = CONFIGS
+        if has_http_workers(cluster):
+            kinds += [UnreliableHttpWorker] * HTTP_WORKERS
+            self.configs = {**CONFIGS, **JOB_CONFIGS}
+        self.workers = [kind(self.history, f"worker{number}", cluster.nodes, seed) for number, kind in enumerate(kinds)]
         self.clients = [self.producer, *self.workers]
         self.retry(self.create, "the queue is created")
 
@@ -164,12 +235,11 @@ class WorkQueue:
                 return action(kafka)
         until(attempt, what, seconds, RETRY_S)
 
-    @staticmethod
-    def create(kafka: Connection) -> bool:
+    def create(self, kafka: Connection) -> bool:
         takes_letters = {"name": "errors.deadletterqueue.group.enable", "value": "true"}
         topics = [{"name": JOBS, "parts": PARTITIONS}, {"name": LETTERS, "parts": 1, "settings": [takes_letters]}]
         codes = {topic["error"] for topic in kafka.ask(CREATE_TOPICS, 5, topics=topics)["topics"]}
-        return codes <= {0, TOPIC_ALREADY_EXISTS} and configure(kafka, GROUP, CONFIGS) == 0
+        return codes <= {0, TOPIC_ALREADY_EXISTS} and configure(kafka, GROUP, self.configs) == 0
 
     def wait_for_progress(self, after: float, seconds: float) -> None:
         """Without this wait, the next failover would hide a group that is stuck under the present leader."""

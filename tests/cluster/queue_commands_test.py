@@ -1,0 +1,136 @@
+"""bellwetherctl queue, queues, work and redrive."""
+import os
+import pathlib
+import signal
+import subprocess
+import tempfile
+
+from case import SharedClusterTest
+from closed import Access
+from harness import processes
+from harness.cluster import Node
+from harness.waiting import DEADLINE_S, until
+from http_worker import HttpWorker
+from kafka_queue_failures_test import STEADY
+from kafka_test import one_part
+from log_tools_test import WithCtl, cells
+from queue_case import QueueTest
+from small_kafka_admin import DELETE_RECORDS
+
+NO_BACKOFF = ("--config", "share.retry.backoff.ms=0")
+
+
+class WorkTest(WithCtl, QueueTest):
+    """The commands of the workers append lines to the file `out`."""
+
+    def start_worker(self, node: Node, script: str, *flags: object) -> "subprocess.Popen[bytes]":
+        self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        (self.folder / "out").touch()
+        command = [self.cluster.program("bellwetherctl"), "work", self.name, "--clusterip", node.address, *flags]
+        environment = {name: value for name, value in os.environ.items() if name != "BELLWETHER_SECRET"}
+        worker: subprocess.Popen[bytes] = processes.start([*command, "--", "sh", "-c", script], cwd=self.folder,
+                                                          stderr=subprocess.DEVNULL, env=environment)
+        self.addCleanup(processes.kill, worker)
+        return worker
+
+    def lines(self, count: int) -> list[str]:
+        until(lambda: (self.folder / "out").read_text().count("\n") >= count, f"the jobs have written {count} lines")
+        return (self.folder / "out").read_text().splitlines()
+
+    def put(self, *values: str) -> None:
+        self.ctl("append", "--topic", self.name, stdin="".join(f"{value}\n" for value in values))
+
+    def wait_for_jobs(self, **counts: int) -> None:
+        until(lambda: counts.items() <= self.objects("group", self.name)[0]["jobs"].items(), f"the jobs are {counts}")
+
+
+class QueueCommands(WorkTest, SharedClusterTest):
+    node_flags = STEADY
+
+    def test_queue_only_adds_what_is_missing(self) -> None:
+        self.assertIn(f"created the topic {self.name}.dead", self.ctl("queue", self.name, *NO_BACKOFF))
+        self.put("job")
+        self.assertNotRegex(self.ctl("queue", self.name), "created|changed")
+        self.assertEqual({"share.auto.offset.reset": "earliest", "share.retry.backoff.ms": "0",
+                          "share.worker.max.record.locks": "1", "errors.deadletterqueue.copy.record.enable": "true",
+                          "errors.deadletterqueue.topic.name": f"{self.name}.dead"},
+                         self.objects("queue", self.name)[0]["configs"])
+        self.assertIn([self.name, "0", self.name, "1", "0", "0"], cells(self.ctl("queues")))
+
+    def test_the_status_of_the_command_is_the_verdict(self) -> None:
+        self.ctl("queue", self.name, *NO_BACKOFF, "--config", "share.delivery.count.limit=2")
+        self.put("0", "65", "1")
+        self.start_worker(self.followers[0], 'status=$(cat); exec >>out; echo "$status $BELLWETHER_JOB_PARTITION'
+                                             ' $BELLWETHER_JOB_OFFSET $BELLWETHER_JOB_ATTEMPT"; exit "$status"')
+        self.wait_for_jobs(waiting=0, running=0, dead_letters=2)
+        self.assertEqual(["0 0 0 1", "65 0 1 1", "1 0 2 1", "1 0 2 2"], self.lines(4))
+
+    def test_a_missing_command_or_topic_takes_no_job(self) -> None:
+        self.assertIn("bellwetherctl queue", self.refusal(1, "work", self.name, "--", "true"))
+        self.ctl("queue", self.name)
+        self.put("job")
+        self.refusal(127, "work", self.name, "--", "./no-such-command")
+        self.assertEqual(1, HttpWorker(self.leader.address, self.name, self.name).take()[0]["attempt"])
+
+    def test_running_jobs_outlast_their_locks_and_sigterm(self) -> None:
+        self.ctl("queue", self.name, *NO_BACKOFF, "--config", "share.record.lock.duration.ms=2000")
+        self.put("a", "b", "left")
+        worker = self.start_worker(self.leader, 'echo "$(cat)" >>out; sleep 3', "--parallel", "2")
+        self.lines(2)
+        worker.send_signal(signal.SIGTERM)
+        self.assertEqual((0, ["a", "b"]), (worker.wait(DEADLINE_S), sorted(self.lines(2))))
+        self.assertEqual({"waiting": 1, "running": 0, "failed": 0, "dead_letters": 0, "skipped": 0, "lost": 0},
+                         self.objects("group", self.name)[0]["jobs"])
+
+    def test_a_worker_goes_on_when_its_only_address_is_the_leader_that_dies(self) -> None:
+        self.ctl("queue", self.name)
+        self.put("before")
+        self.start_worker(self.leader, 'echo "$(cat)" >>out')
+        self.wait_for_jobs(waiting=0, running=0)
+        self.leader.kill()
+        self.addCleanup(self.leader.start)
+        self.cluster.wait_until_serving()
+        self.cluster.ctl("append", "--topic", self.name, "after").check_returncode()
+        self.assertEqual(["before", "after"], self.lines(2))
+
+    def test_redrive_repeats_each_letter_once_with_its_key_and_headers(self) -> None:
+        self.ctl("queue", self.name, "--config", "share.worker.max.record.locks=0")
+        headers = [{"name": "tenant", "value": "7"}]
+        self.request("POST", f"topics/{self.name}/records", message="first", key="ada", headers=headers)
+        self.put("second")
+        worker = HttpWorker(self.leader.address, self.name, self.name)
+        self.assertEqual(200, worker.settle("reject", worker.take(2)))
+        self.wait_for_jobs(dead_letters=2)
+        self.assertEqual([2, 1, 1, 0], [self.objects("redrive", self.name, *flags)[0]["redriven"]
+                                        for flags in (["--dry-run"], ["--limit", "1"], [], [])])
+        first, second = worker.take(5)
+        self.assertEqual(("first", "ada", headers, "second"),
+                         (first["message"], first["key"], first["headers"], second["message"]))
+
+    def test_redrive_reads_the_original_of_an_empty_letter_and_names_one_that_is_gone(self) -> None:
+        self.ctl("queue", self.name, "--config", "share.worker.max.record.locks=0",
+                 "--config", "errors.deadletterqueue.copy.record.enable=false")
+        self.put("gone", "kept")
+        worker = HttpWorker(self.leader.address, self.name, self.name)
+        self.assertEqual(200, worker.settle("reject", worker.take(2)))
+        self.wait_for_jobs(dead_letters=2)
+        self.ask(DELETE_RECORDS, 2, topics=one_part(self.name, before=1))
+        done = self.cluster.ctl("redrive", self.name)
+        self.assertEqual(1, done.returncode, done)
+        self.assertIn(b"the job at offset 0", done.stderr)
+        self.assertEqual(["kept"], [job["message"] for job in worker.take(5)])
+
+
+class SecuredWork(WorkTest):
+    def test_a_token_that_may_read_the_topic_is_enough_at_a_follower(self) -> None:
+        access = Access(self.addCleanup).use(self.addCleanup)
+        self.cluster.start(2)
+        leader = self.cluster.wait_until_whole(2)
+        [follower] = [node for node in self.cluster.nodes if node is not leader]
+        self.ctl("queue", self.name)
+        self.put("job")
+        stranger = self.start_worker(follower, "true", "--token", access.token_file("stranger", "read=other"))
+        self.assertEqual(1, stranger.wait(DEADLINE_S))
+        self.start_worker(follower, 'echo "$(cat)" >>out', "--token", access.token_file("mailer", f"read={self.name}"))
+        self.assertEqual(["job"], self.lines(1))
+        self.wait_for_jobs(waiting=0, running=0)
