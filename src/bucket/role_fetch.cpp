@@ -66,7 +66,12 @@ class RoleFetch {
   std::string shown(const ServerWords& words) const {
     const std::string text =
         words.code + (words.code.empty() || words.message.empty() ? "" : ": ") + words.message;
-    return text.empty() ? "" : " (" + shown_message(text, {{}, token_}) + ")";
+    if (text.empty()) return {};
+    // A server may repeat the token without a scheme such as "Bearer". The path is the secret of an ECS task.
+    const bool has_secret_path = source_.kind == RoleSource::Kind::container && source_.server.path != "/";
+    const AccessKey secrets{
+        {}, token_.substr(token_.rfind(' ') + 1), has_secret_path ? source_.server.path : ""};
+    return " (" + shown_message(text, secrets) + ")";
   }
 
   // Kubernetes replaces the token in its file, so the file is read for each fetch.

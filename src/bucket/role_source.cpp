@@ -76,7 +76,7 @@ Result<RoleSource> instance_source(const settings::Environment& environment) {
 
 // The path of a container's URL is a secret, so it is left out.
 std::string RoleSource::name() const {
-  const char* what = kind == Kind::web_identity ? "STS, which checks the web identity,"
+  const char* what = kind == Kind::web_identity ? "the web identity's STS endpoint"
                      : kind == Kind::container  ? "the container's credentials endpoint"
                                                 : "the instance metadata service";
   return what + (" at " + server.scheme()) + server.authority;

@@ -64,6 +64,11 @@ std::errc kind_of_refusal(const std::string& code) {
   return code == "InvalidRange" ? damaged : std::errc::permission_denied;
 }
 
+bool blames_key(const std::string& code) {
+  return code == "ExpiredToken" || code == "InvalidToken" || code == "InvalidAccessKeyId" ||
+         code == "SignatureDoesNotMatch";
+}
+
 std::string remedy_for(int status, const std::string& code, const std::string& message) {
   if (code == "NoSuchBucket") return "create the bucket, or correct its name in the URL";
   if (code == "RequestTimeTooSkewed") return "correct this machine's clock";
@@ -179,7 +184,8 @@ bool blames_settings(const transport::HttpResponse& response) {
       });
 }
 
-Error error_in(const transport::HttpResponse& response, const std::string& region, const AccessKey& key) {
+Error error_in(const transport::HttpResponse& response, const std::string& region, const AccessKey& key,
+               const std::string& role_source) {
   std::string message;
   std::string code;
   std::string its_region = header_of(response, "x-amz-bucket-region");
@@ -199,6 +205,8 @@ Error error_in(const transport::HttpResponse& response, const std::string& regio
   const std::error_code kind = std::make_error_code(kind_of_refusal(code));
   if (status <= 400 && !its_region.empty() && its_region != region)
     return {kind, what + "set --bucket-region " + printable(its_region.substr(0, shown_code_bytes_max))};
+  if (!role_source.empty() && blames_key(code))
+    return {kind, what + "check that " + role_source + " gives out current keys for this bucket's server"};
   return {kind, what + remedy_for(status, code, message)};
 }
 

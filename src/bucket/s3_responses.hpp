@@ -15,8 +15,10 @@ namespace bellwether::bucket {
 std::optional<ListingPage> parse_listing(std::string_view xml);
 // S3 may also send an error with the status 200.
 bool is_error(const transport::HttpResponse& response);
-// Returns S3's code, its message and the remedy. The message is shortened, and has no part of `key`.
-Error error_in(const transport::HttpResponse& response, const std::string& region, const AccessKey& key = {});
+// Returns S3's code, its message and the remedy. The message is shortened, and has no part of `key`. A role's key
+// comes with the name of its source.
+Error error_in(const transport::HttpResponse& response, const std::string& region, const AccessKey& key = {},
+               const std::string& role_source = {});
 // Returns true if the error blames the bucket's name, the region, the credentials or the clock, and so not the route.
 bool blames_settings(const transport::HttpResponse& response);
 bool says_key_expired(const transport::HttpResponse& response);

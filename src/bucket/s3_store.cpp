@@ -137,13 +137,17 @@ class S3Store final : public ObjectStore {
     if (is_error(response)) {
       has_role_key_expired_ = settings_.role && says_key_expired(response);
       if (has_role_key_expired_) settings_.role->on_expired(*key);
-      const Error error = error_in(response, settings_.region, *key);
+      const Error error = error_of(response, *key);
       return failure(error.code, caller_.with_routes(error.what));
     }
     if (!outcome_->is_complete())
       return failure(unavailable,
                      "it sends no complete HTTP response; check the URL's scheme and port, and the network");
     return std::move(response.body);
+  }
+
+  Error error_of(const transport::HttpResponse& response, const AccessKey& key) const {
+    return error_in(response, settings_.region, key, settings_.role ? settings_.role->source().name() : "");
   }
 
   // A bucket that reports the state of an object has accepted the request. Without TLS a proxy can change a request,
@@ -155,7 +159,7 @@ class S3Store final : public ObjectStore {
       if (uses_tls || has_form_of(expected, response)) return std::nullopt;
       return Objection{"it answers with a page that is not from a bucket"};
     }
-    Error error = error_in(response, settings_.region, key);
+    Error error = error_of(response, key);
     if (is_loss(error)) return std::nullopt;
     return Objection{std::move(error.what), uses_tls && blames_settings(response)};
   }

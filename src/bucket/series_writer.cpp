@@ -60,7 +60,13 @@ Result<void> SeriesWriter::put(Upload& upload) {
   if (outcome) return outcome;
   if (!std::exchange(upload.has_failed, true) && outcome.error().code == unavailable) return outcome;
   const auto stored = around_.store.get(key);
-  return stored && *stored == upload.body.text() ? Result<void>() : outcome;
+  if (!stored) return outcome;
+  if (*stored == upload.body.text()) return {};
+  // No retry can replace the wrong bytes. A series without objects stays, or a server that answers every request in
+  // this way would cause new series without a pause.
+  if (outcome.error().code == unavailable || tip().chain.objects == 0) return outcome;
+  return failure(series_ended,
+                 "the bucket has stored other bytes as " + key + ", and refuses to replace them");
 }
 
 Result<void> SeriesWriter::probe() {

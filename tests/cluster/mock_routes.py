@@ -34,7 +34,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
             self.end_headers()
             self.wfile.write(response[1])
 
-    do_PUT = do_DELETE = do_CONNECT = do_GET
+    do_PUT = do_POST = do_DELETE = do_CONNECT = do_GET
 
     def log_message(self, *_: Any) -> None:
         pass

@@ -1,5 +1,7 @@
 """Real S3 servers on loopback, each with the bucket `acme` and a static key."""
+import base64
 import contextlib
+import hashlib
 import os
 import pathlib
 import re
@@ -33,10 +35,11 @@ class Server:
         with open(self.folder / "log", "ab") as log:
             self.process = processes.start(command, stdout=log, stderr=log, env=os.environ | environment)
 
-    def request(self, method: str, path: str, body: bytes = b"") -> "subprocess.CompletedProcess[bytes]":
+    def request(self, method: str, path: str, body: bytes = b"", *headers: str) -> "subprocess.CompletedProcess[bytes]":
         return subprocess.run(
             ["curl", "--silent", "--fail-with-body", "--noproxy", "*", "--aws-sigv4", "aws:amz:us-east-1:s3", "--user",
              f"{self.key_id}:{self.secret}", "-H", "x-amz-content-sha256: UNSIGNED-PAYLOAD", "-X", method,
+             *(word for header in headers for word in ("-H", header)),
              *(["--data-binary", "@-"] if body else []), "--cacert", self.folder / "public.crt", f"{self.url}/{path}"],
             input=body, capture_output=True, timeout=60)
 
@@ -76,6 +79,14 @@ def garage() -> Iterator[Server]:
         yield server
 
 
+def start_minio(server: Server, running: contextlib.ExitStack, *bucket_headers: str) -> None:
+    server.start(program("minio"), "server", "--address", f"127.0.0.1:{server.port}", "--certs-dir", server.folder,
+                 server.folder / "data", MINIO_ROOT_USER=server.key_id, MINIO_ROOT_PASSWORD=server.secret,
+                 MINIO_BROWSER="off", MINIO_UPDATE="off", HOME=str(server.folder))
+    running.callback(processes.kill, server.process)
+    until(lambda: server.request("PUT", "", b"", *bucket_headers).returncode == 0, "MinIO has the bucket")
+
+
 @contextlib.contextmanager
 def minio_with_tls() -> Iterator[Server]:
     with tempfile.TemporaryDirectory(prefix="bellwether-s3-") as folder, contextlib.ExitStack() as running:
@@ -83,9 +94,18 @@ def minio_with_tls() -> Iterator[Server]:
         subprocess.run("openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=minio -addext subjectAltName=IP:127.0.0.1 "
                        "-keyout private.key -out public.crt".split(), cwd=folder, capture_output=True, check=True)
         server.environment["SSL_CERT_FILE"] = f"{folder}/public.crt"
-        server.start(program("minio"), "server", "--address", f"127.0.0.1:{server.port}", "--certs-dir", folder,
-                     f"{folder}/data", MINIO_ROOT_USER=server.key_id, MINIO_ROOT_PASSWORD=server.secret,
-                     MINIO_BROWSER="off", MINIO_UPDATE="off", HOME=folder)
-        running.callback(processes.kill, server.process)
-        until(lambda: server.request("PUT", "").returncode == 0, "MinIO has the bucket")
+        start_minio(server, running)
+        yield server
+
+
+@contextlib.contextmanager
+def minio_with_object_lock() -> Iterator[Server]:
+    """Nobody can delete a version of an object for a day."""
+    with tempfile.TemporaryDirectory(prefix="bellwether-s3-") as folder, contextlib.ExitStack() as running:
+        server = Server(pathlib.Path(folder), "http")
+        start_minio(server, running, "x-amz-bucket-object-lock-enabled: true")
+        rule = (b"<ObjectLockConfiguration><ObjectLockEnabled>Enabled</ObjectLockEnabled><Rule><DefaultRetention>"
+                b"<Mode>COMPLIANCE</Mode><Days>1</Days></DefaultRetention></Rule></ObjectLockConfiguration>")
+        digest = base64.b64encode(hashlib.md5(rule).digest()).decode()
+        server.request("PUT", "?object-lock=", rule, f"Content-MD5: {digest}").check_returncode()
         yield server

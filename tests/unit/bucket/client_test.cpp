@@ -80,6 +80,51 @@ TEST(S3Responses, AnErrorHasTheCodeTheMessageAndTheRemedyButNoSecret) {
   EXPECT_EQ(error_in({503, "", ""}, "a").code, unavailable);
 }
 
+TEST(S3Responses, ABrokenConnectionIsNoRefusal) {
+  for (const std::string code : {"IncompleteBody", "ClientDisconnect", "RequestTimeout", "BadDigest"}) {
+    const Error error =
+        error_in({400, "x-amz-bucket-region: b\r\n", "<Error><Code>" + code + "</Code></Error>"}, "a");
+    EXPECT_EQ(error.code, unavailable) << code;
+    EXPECT_THAT(error.what, testing::Not(HasSubstr("region")));
+  }
+}
+
+TEST(S3Responses, TheRemedyForARolesKeyNamesItsSource) {
+  for (const std::string code :
+       {"ExpiredToken", "InvalidToken", "InvalidAccessKeyId", "SignatureDoesNotMatch"}) {
+    const transport::HttpResponse response{403, "", "<Error><Code>" + code + "</Code></Error>"};
+    EXPECT_THAT(error_in(response, "a", {}, "the source").what, HasSubstr("; check that the source gives"));
+    EXPECT_EQ(says_key_expired(response), code == "ExpiredToken");
+  }
+  EXPECT_FALSE(says_key_expired({200, "", "a message with <Code>ExpiredToken</Code>"}));
+}
+
+TEST(StsResponses, OnlyAWholeResponseHasAKey) {
+  const std::string xml =
+      R"(<AssumeRoleWithWebIdentityResponse xmlns="https://sts.amazonaws.com/doc/2011-06-15/">
+  <AssumeRoleWithWebIdentityResult>
+    <AssumedRoleUser><AssumedRoleId>other</AssumedRoleId></AssumedRoleUser>
+    <Credentials>
+      <SessionToken>
+        t+/&#61;
+      </SessionToken>
+      <SecretAccessKey>s</SecretAccessKey><Expiration>2014-10-24T23:00:23Z</Expiration><AccessKeyId>ID</AccessKeyId>
+    </Credentials>
+  </AssumeRoleWithWebIdentityResult>
+</AssumeRoleWithWebIdentityResponse>)";
+  EXPECT_THAT(sts_key_in("\n<?xml version='1.0'?>" + xml), testing::FieldsAre("ID", "s", "t+/="));
+  for (std::size_t size = 0; size < xml.size(); ++size) EXPECT_EQ(sts_key_in(xml.substr(0, size)).id, "");
+  EXPECT_EQ(sts_key_in("<Credentials><AccessKeyId>ID</AccessKeyId></Credentials>").id, "");
+}
+
+TEST(StsResponses, AnErrorHasACodeAndAMessage) {
+  EXPECT_THAT(sts_error_in("<ErrorResponse><Error><Type>Sender</Type><Code>AccessDenied</Code>"
+                           "<Message>Not authorized</Message></Error></ErrorResponse>"),
+              testing::FieldsAre("AccessDenied", "Not authorized"));
+  for (const char* text : {"", "Forbidden", "<html><Code>1</Code></html>"})
+    EXPECT_THAT(sts_error_in(text), testing::FieldsAre("", ""));
+}
+
 std::string location_of(const std::string& url, settings::Environment environment = {}) {
   environment.insert({{"AWS_ACCESS_KEY_ID", "id"}, {"AWS_SECRET_ACCESS_KEY", "secret"}});
   const auto read = read_settings(url, {}, environment);
@@ -97,6 +142,8 @@ TEST(BucketSettings, AUrlNamesTheServerAndThePrefix) {
             "https://s3.eu-west-1.amazonaws.com/a.b c/d/");
   EXPECT_EQ(location_of("s3://acme/c", {{"AWS_ENDPOINT_URL", "http://store:9000/"}}),
             "http://store:9000/acme c/");
+  EXPECT_EQ(location_of("s3://acme", {{"AWS_REGION", "eusc-de-east-1"}}),
+            "https://acme.s3.eusc-de-east-1.amazonaws.eu ");
   EXPECT_EQ(location_of("http://[::1]:3900/acme/c"), "http://[::1]:3900/acme c/");
   for (const char* url :
        {"acme", "s3://", "http://store", "https:///a", "s3://a/../b", "http://me:hidden@store/a"})

@@ -41,6 +41,16 @@ TEST(CredentialsText, TheUsualFormatsHaveTheSameKey) {
     expect_in_every_encoding(text, "ID s t==");
 }
 
+// The JSON of containers and instances was once accepted without its token.
+TEST(CredentialsText, TokenIsTheSessionTokenOnlyInJson) {
+  const std::string json = R"({"Code": "Success", "AccessKeyId": "ID", "SecretAccessKey": "s", )";
+  expect_in_every_encoding(json + R"("Token": "t==", "Expiration": "2017-05-17T15:09:54Z"})", "ID s t==");
+  EXPECT_EQ(key_in(json + R"("SessionToken": "t", "Token": "other"})"), "ID s t");
+  EXPECT_EQ(key_in(json + R"("Token": null})"), "ID s ");
+  EXPECT_THAT(key_in(json + R"("Token": "a\r\nb"})"), HasSubstr("within the session token"));
+  EXPECT_EQ(key_in("AWS_ACCESS_KEY_ID=ID\nAWS_SECRET_ACCESS_KEY=s\nTOKEN=other"), "ID s ");
+}
+
 TEST(CredentialsText, AProfileIsNeverGuessed) {
   const auto section = [](const std::string& name) {
     return "[" + name + "]\naws_access_key_id=" + name + "\naws_secret_access_key=s\n";

@@ -15,6 +15,7 @@ class Life {
     world_.fault_percent = 8;
     // With small pages, a new leader sees only the end of a series.
     if (seed % 2 == 0) world_.page_keys = 6;
+    if (seed % 3 == 0) world_.lock = std::errc::permission_denied;
     world_.on_put = [this](const std::string& key) {
       const ObjectName name = parse_key(key).value().name;
       endings.insert(name.ending);

@@ -50,6 +50,58 @@ TEST_F(Series, NeitherAnElectionNorAnOutageUploadsAnythingTwice) {
   EXPECT_EQ(leader_->problems(), "");
 }
 
+// The leader once retried such an upload for ever. Some servers refuse by closing the connection.
+TEST_F(Series, ALockedBucketsRefusalOfAnUploadThatHasArrivedIsASuccess) {
+  pass(0);
+  for (const std::errc refusal : {std::errc::permission_denied, unavailable}) {
+    world_.lock = refusal;
+    world_.loses_next_response = true;
+    pass(minute);
+    EXPECT_THAT(leader_->problems(), HasSubstr("no response"));
+    pass(minute);
+    pass(minute);
+    EXPECT_EQ(last_of(1), log_.size());
+    EXPECT_EQ(listing_of(world_).best(is_restore_point)->chain.objects, world_.objects.size());
+    EXPECT_EQ(leader_->problems() + leader_->warnings, "");
+  }
+}
+
+TEST_F(Series, ARefusedUploadCountsOnlyOnceItHasBeenReadBack) {
+  pass(0);
+  const Index before = log_.size();
+  world_.lock = std::errc::permission_denied;
+  world_.loses_next_response = world_.refuses_reads = true;
+  for (int minutes = 0; minutes < 3; ++minutes) pass(minute);
+  EXPECT_THAT(leader_->problems(), HasSubstr("locked"));
+  EXPECT_EQ(last_of(1), before + 1);
+  world_.refuses_reads = false;
+  pass(minute);
+  pass(minute);
+  EXPECT_EQ(last_of(1), log_.size());
+}
+
+TEST_F(Series, OtherBytesUnderALockedNameEndTheSeries) {
+  pass(0);
+  world_.lock = std::errc::permission_denied;
+  world_.loses_next_response = true;
+  pass(minute);
+  world_.objects.at(best_key()).back() ^= 1;
+  pass(minute);
+  pass(minute);
+  EXPECT_THAT(leader_->warnings, HasSubstr("has stored other bytes"));
+  EXPECT_THAT(series(), ElementsAre(1, 2));
+  EXPECT_EQ(last_of(2), log_.size());
+  EXPECT_TRUE(world_.folder().get(leader_->store, parse_key(best_key()).value().name));
+}
+
+TEST_F(Series, AServerThatHasOtherBytesUnderEveryNameCausesNoFloodOfSeries) {
+  world_.lock = std::errc::permission_denied;
+  world_.on_put = [this](const std::string& key) { world_.objects[key] = "a page"; };
+  for (int minutes = 0; minutes < 3; ++minutes) pass(minute);
+  EXPECT_THAT(leader_->problems(), HasSubstr("locked"));
+  EXPECT_LE(world_.traffic.puts, 3U);
+}
+
 TEST_F(Series, AChunkIsContinuedOnlyBelowTheBase) {
   elect(10);
   while (world_.objects.empty()) leader_->uploader.step();

@@ -40,6 +40,10 @@ struct World {
   bool is_down = false;
   bool refuses_deletes = false;
   bool refuses_reads = false;
+  // A locked bucket refuses to overwrite an object, with this error.
+  std::optional<std::errc> lock;
+  // The next write is carried out, but its response is lost.
+  bool loses_next_response = false;
   // The server knows neither `start-after` nor `delimiter`.
   bool refuses_pages = false;
   std::size_t page_keys = 100;
@@ -61,6 +65,7 @@ class MemoryStore final : public ObjectStore {
   Result<void> put(const std::string& key, const Bytes& body) override {
     world_.on_put(key);
     ++world_.traffic.puts;
+    if (world_.lock && world_.objects.contains(key)) return failure(*world_.lock, "locked; allow it");
     return write([&world = world_, key, body] {
       const auto [stored, is_new] = world.objects.emplace(key, body.text());
       EXPECT_EQ(stored->second, body.text()) << "OS1";
@@ -127,7 +132,9 @@ class MemoryStore final : public ObjectStore {
     if (world_.is_down) return failure(unavailable, "down; wait");
     const bool is_delayed = world_.happens(world_.fault_percent);
     is_delayed ? world_.delayed.push_back(change) : change();
-    if (is_delayed || world_.happens(world_.fault_percent)) return failure(unavailable, "no response; wait");
+    if (std::exchange(world_.loses_next_response, false) || is_delayed ||
+        world_.happens(world_.fault_percent))
+      return failure(unavailable, "no response; wait");
     return {};
   }
 
