@@ -26,6 +26,7 @@ SYSTEMS = ("bellwether", "kafka")
 # Each row has the flags of queue_load, and the figures that it shows.
 ROWS = {"delay": (["-rate=500"], ["p50_ms", "p99_ms"]), "rate": ([], ["per_s", "cpu_us"]),
         "single": (["-single"], ["per_s", "cpu_us"]),
+        "http": (["-http"], ["per_s", "cpu_us"]), "waiting": (["-rate=500", "-idle=1000"], ["p50_ms", "p99_ms"]),
         # franz-go asks for metadata at most every 5 s, and has just done so when it starts.
         "kill": (["-rate=200", "-settle=6s", "-duration=1s"], ["pause_ms"])}
 # By default Kafka takes 200 members at most. Small internal topics only shorten its starts.
@@ -114,6 +115,8 @@ def running(name: str, options: argparse.Namespace) -> Iterator[Queues]:
 
 def compare(systems: list[Queues], row: str, workers: int, options: argparse.Namespace) -> None:
     flags, shown = ROWS[row]
+    if row in ("http", "waiting"):
+        systems = [system for system in systems if system.name == "bellwether"]
     turns: dict[str, list[Figures]] = {system.name: [] for system in systems}
     for system in systems * options.rounds:
         # With more partitions, Kafka's other leaders would hide the pause.
@@ -142,7 +145,8 @@ def measure_memory(backlog: int, options: argparse.Namespace) -> None:
 def main() -> None:
     parser = rig.parser_of(__doc__)
     parser.add_argument("--only", nargs="+", choices=[*ROWS, "memory"], default=["delay", "rate", "kill", "memory"],
-                        help="the rows; `single` is `rate` with one job per fetch")
+                        help="the rows; `single` is `rate` with one job per fetch, and `http` with HTTP workers;"
+                             " `waiting` is `delay` beside 1,000 waiting HTTP workers")
     parser.add_argument("--systems", nargs="+", choices=SYSTEMS, default=SYSTEMS, help="the columns")
     parser.add_argument("--workers", type=int, nargs="+", default=[1, 16, 200], help="the sizes of the group")
     parser.add_argument("--backlogs", type=int, nargs="+", default=[1_000_000, 10_000_000], help="jobs for `memory`")

@@ -38,6 +38,8 @@ var (
 	batchBytes = flag.Int("batch-bytes", 16384, "the producer's largest batch")
 	single     = flag.Bool("single", false, "each worker fetches one job at a time")
 	fill       = flag.Int("fill", 0, "only produce this many jobs")
+	byHTTP     = flag.Bool("http", false, "the workers call Bellwether by HTTP, which needs -rate=0")
+	idle       = flag.Int("idle", 0, "this many HTTP workers wait at the empty topic `messages` meanwhile")
 	began      = time.Now()
 )
 
@@ -75,14 +77,14 @@ type tally struct {
 	pause        time.Duration
 }
 
-func (t *tally) add(fetches kgo.Fetches) {
+func (t *tally) add(jobs []*kgo.Record) {
 	t.mutex.Lock()
 	defer t.mutex.Unlock()
 	now := time.Since(began)
-	fetches.EachRecord(func(job *kgo.Record) {
+	for _, job := range jobs {
 		word, bit := int64(job.Partition)<<48|job.Offset/64, uint64(1)<<(job.Offset%64)
 		if t.seen[word]&bit != 0 {
-			return
+			continue
 		}
 		t.seen[word] |= bit
 		t.jobs.Add(1)
@@ -92,7 +94,7 @@ func (t *tally) add(fetches kgo.Fetches) {
 			t.delays = append(t.delays, now-time.Duration(produced))
 			t.newest.Store(max(t.newest.Load(), produced))
 		}
-	})
+	}
 }
 
 // catchUp waits for the delivery of a job that is produced from now on.
@@ -141,7 +143,7 @@ func work(running context.Context, delivered *tally) {
 	defer client.Close()
 	for running.Err() == nil {
 		// Each poll accepts the jobs of the previous one.
-		delivered.add(client.PollFetches(running))
+		delivered.add(client.PollFetches(running).Records())
 	}
 }
 
@@ -185,10 +187,17 @@ func main() {
 	running, stop := context.WithCancel(context.Background())
 	delivered := &tally{seen: map[int64]uint64{}}
 	var clients sync.WaitGroup
-	for range *workers {
-		clients.Go(func() { work(running, delivered) })
+	for number := range *workers {
+		if *byHTTP {
+			clients.Go(func() { workByHTTP(running, number, *queue, delivered) })
+		} else {
+			clients.Go(func() { work(running, delivered) })
+		}
 	}
-	waitUntil(func() bool { return delivered.fetchingWorkers.Load() == int64(*workers) })
+	for number := range *idle {
+		clients.Go(func() { workByHTTP(running, number, "messages", delivered) })
+	}
+	waitUntil(func() bool { return delivered.fetchingWorkers.Load() == int64(*workers+*idle) })
 	clients.Go(func() { feed(running, delivered) })
 	waitUntil(func() bool { return delivered.jobs.Load() > 0 })
 	time.Sleep(*settle)
