@@ -138,9 +138,10 @@ groups:
         annotations:
           summary: "Member {{ $labels.subject }} has been behind the others for five minutes"
           description: "Its disk or the network to it does not keep up."
+      # The lag of the group of bellwetherctl redrive is the dead letters that nobody has asked to run again.
       - alert: BellwetherReaderFallsBehind
         expr: >
-          min by (job, reader, log) (min_over_time(bellwether_reader_behind_messages[15m])) > 1000
+          min by (job, reader, log) (min_over_time(bellwether_reader_behind_messages{reader!~".+[.]redrive"}[15m])) > 1000
           and min by (job, reader, log) (delta(bellwether_reader_behind_messages[15m])) > 0
           unless on (job, reader) label_replace(bellwether:silenced{kind="stalled-group"}, "reader", "$1", "subject", "(.*)")
         for: 15m
@@ -156,12 +157,20 @@ groups:
         annotations:
           summary: "{{ $value | humanize }} messages of topic {{ $labels.log }} were deleted before group {{ $labels.reader }} read them"
           description: "Lengthen the retention, or add consumers. The alert ends when the group commits a retained offset."
-      # A reset of one partition lowers these two counters, which increase() would take for a restart from zero.
+      # A reset of one partition lowers these three counters, which increase() would take for a restart from zero.
+      - alert: BellwetherQueueDeadLetters
+        expr: >
+          max by (job, reader, log) (bellwether_queue_dead_letters_total - min_over_time(bellwether_queue_dead_letters_total[15m]) > 0)
+          unless on (job, reader) label_replace(bellwether:silenced{kind="failed-jobs"}, "reader", "$1", "subject", "(.*)")
+        labels: {severity: warning, problem: failed-jobs}
+        annotations:
+          summary: "Share group {{ $labels.reader }} has made dead letters of {{ $value | humanize }} failed jobs of topic {{ $labels.log }}"
+          description: "Find the cause in the workers' logs, and then run bellwetherctl redrive GROUP. If jobs fail by design, silence failed-jobs for the group."
       - alert: BellwetherQueueSkippedJobs
         expr: >
           max by (job, reader, log) (bellwether_queue_skipped_jobs_total - min_over_time(bellwether_queue_skipped_jobs_total[15m]) > 0)
-          unless on (job, reader) label_replace(bellwether:silenced{kind="dead-letter-topic"}, "reader", "$1", "subject", "(.*)")
-        labels: {severity: warning}
+          unless on (job, reader) label_replace(bellwether:silenced{kind=~"dead-letter-topic|failed-jobs"}, "reader", "$1", "subject", "(.*)")
+        labels: {severity: warning, problem: failed-jobs}
         annotations:
           summary: "Share group {{ $labels.reader }} has skipped {{ $value | humanize }} failed jobs of topic {{ $labels.log }} without a dead letter"
           description: "See the leader's log. Give the group a dead-letter topic, as docs/queues.md describes. If it drops jobs by design, silence dead-letter-topic for it."
@@ -180,6 +189,13 @@ groups:
         annotations:
           summary: "The dead-letter topic of share group {{ $labels.subject }} can take no letters"
           description: "bellwetherctl doctor gives the details and the remedy."
+      - alert: BellwetherQueueExpiringLocks
+        expr: bellwether:problem{kind="expiring-locks"}
+        for: 5m
+        labels: {severity: warning, problem: expiring-locks}
+        annotations:
+          summary: "The locks of share group {{ $labels.subject }} keep expiring, so its jobs run more than once"
+          description: "Set a worker limit, renew the locks, or lengthen them. bellwetherctl doctor gives the command."
       - alert: BellwetherOldTransaction
         expr: bellwether:problem{kind="old-transaction"}
         for: 5m

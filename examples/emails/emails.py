@@ -29,7 +29,7 @@ def handle(address: str, attempt: int) -> AcknowledgeType:
 
 
 with ShareConsumer({"bootstrap.servers": os.environ.get("BELLWETHER_CLUSTERIP", "127.0.0.1:8001"),
-                    "group.id": "mailers", "share.acknowledgement.mode": "explicit"}) as consumer:
+                    "group.id": "emails", "share.acknowledgement.mode": "explicit"}) as consumer:
     consumer.subscribe(["emails"])
     while True:
         for job in consumer.poll(1):

@@ -157,9 +157,9 @@ class Emails(Scene):
 
     def begin(self) -> None:
         configs = {"topics/emails": {}, "topics/failed-emails": {"errors.deadletterqueue.group.enable": "true"},
-                   "groups/mailers": {"share.auto.offset.reset": "earliest",
-                                      "errors.deadletterqueue.topic.name": "failed-emails",
-                                      "errors.deadletterqueue.copy.record.enable": "true"}}
+                   "groups/emails": {"share.auto.offset.reset": "earliest",
+                                     "errors.deadletterqueue.topic.name": "failed-emails",
+                                     "errors.deadletterqueue.copy.record.enable": "true"}}
         for path, values in configs.items():
             self.cluster.call("PUT", f"/v1/{path}", json.dumps({"configs": values}))
         self.tell("Two workers start, and share the jobs of one partition.")

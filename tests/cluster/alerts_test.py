@@ -72,10 +72,13 @@ CASES = {
     "ReaderFallsBehind": gauge('reader_behind_messages{reader="g",log="t"}', rising(100), 5000,
                                silence("stalled-group", "g")),
     "GroupLostMessages": gauge('reader_lost_messages{reader="g",log="t"}', 9, 0, silence("lost-messages", "g")),
+    "QueueDeadLetters": gauge('queue_dead_letters_total{reader="g",log="t"}', "0+0x65 1+0x5", "9+0x65 4+0x5",
+                              silence("failed-jobs", "g")),
     "QueueSkippedJobs": gauge('queue_skipped_jobs_total{reader="g",log="t"}', "0+0x65 1+0x5", "9+0x65 4+0x5",
-                              silence("dead-letter-topic", "g")),
+                              silence("dead-letter-topic", "g"), silence("failed-jobs", "g")),
     "QueueLostJobs": gauge('queue_lost_jobs_total{reader="g",log="t"}', rising(1), 9, silence("lost-messages", "g")),
     "DeadLetterTopic": problem("dead-letter-topic"),
+    "QueueExpiringLocks": problem("expiring-locks"),
     "OldTransaction": problem("old-transaction"),
     "CompactionOverdue": gauge("compaction_overdue_passes", 1, 0, silence("compaction-overdue", "cluster")),
     "RetentionCut": gauge('log_retention_cut{log="t"}', 1, ENDS, silence("retention-cut", "t")),
@@ -144,6 +147,15 @@ class AlertRules(unittest.TestCase):
     def test_a_silence_covers_no_other_subject(self) -> None:
         self.check(expect(True, "NodeDown", CASES["NodeDown"].fires | silence("member-down", "2")),
                    expect(True, "ReaderFallsBehind", CASES["ReaderFallsBehind"].fires | silence("stalled-group", "h")))
+
+    def test_a_silence_for_skipped_jobs_covers_no_dead_letters(self) -> None:
+        self.check(expect(True, "QueueDeadLetters",
+                          CASES["QueueDeadLetters"].fires | silence("dead-letter-topic", "g")))
+
+    def test_the_group_of_redrive_never_falls_behind(self) -> None:
+        self.check(*(expect(fires, "ReaderFallsBehind",
+                            {f'reader_behind_messages{{reader="{group}",log="t"}}': rising(100)})
+                     for group, fires in (("g.redrive", False), ("g-redrive", True))))
 
     def test_a_member_of_an_older_release_still_raises_alerts(self) -> None:
         older: Series = {MEMBER: "stale", 'problems{kind="stalled-group"}': 1}

@@ -1,5 +1,6 @@
-"""The calls of Kafka's share groups at their limits, for calm_test.py. Each case removes what it has made."""
+"""The calls of share groups at their limits, for calm_test.py. Each case removes what it has made."""
 import contextlib
+import json
 from collections.abc import Iterator
 from functools import partial
 
@@ -133,6 +134,21 @@ def share_windows_of_dead_letters(store: FullStore) -> None:
         lock(member, 2 * partitions * WINDOW)
         until(lambda: lag(kafka) == 0, "all dead letters are written")
         member.close()
+
+
+@case("call-jobs", *(f"POST /v1/groups/*/*/{action}" for action in ("take", "accept", "release", "reject", "renew")))
+def largest_calls_of_http_workers(store: FullStore) -> None:
+    """A follower relays calls of 100 jobs, which fill a response and come from batches as large as the window."""
+    def call(query: str) -> bytes:
+        return store.call("POST", f"/v1/groups/workers/jobs/{query}", at=store.follower)
+    with queue(store, 1, {}) as kafka:
+        for _ in range(3):
+            store.call("POST", "/v1/topics/jobs/messages?lines", (b"j" * 10_000 + b"\n") * 100)
+        fill_windows(kafka, 1)
+        for action in ("accept", "reject", "release") * 3:
+            receipts = ",".join(json.loads(line)["receipt"] for line in call("take?limit=100&wait=30s").splitlines())
+            call(f"renew?receipt={receipts}")
+            call(f"{action}?receipt={receipts}")
 
 
 @case("Kafka/IncrementalAlterConfigs", "Kafka/DescribeConfigs", "Kafka/AlterConfigs", "Kafka/ListConfigResources")

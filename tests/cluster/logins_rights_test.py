@@ -1,12 +1,14 @@
 """A follower serves each call in docs/permissions.md to a JWT as to a token (docs/internals/logins.md, LI13)."""
 import pathlib
 import subprocess
+from collections.abc import Callable
+from functools import partial
 
 from case import OLD_PROGRAMS, programs, thorough, with_older_release
 from closed import Access
 from harness.waiting import until
 from issuer import Issuer
-from rights_cases import Http
+from rights_cases import QUEUE, Http
 from rights_test import TOKENS, PermissionTable, allowed_by
 
 # tools/test builds each release in a folder of this name. The first one cannot be secured, and the others lack features
@@ -14,6 +16,7 @@ from rights_test import TOKENS, PermissionTable, allowed_by
 FIRST_RELEASE = "39ea785"
 EARLY_RELEASES = {"0ea03a2", "c5dbd229", "6acea481"}
 RELEASES_WITHOUT_GROUP_CONFIGS = {"528fc75d", "a13edd5a"}
+RELEASES_WITHOUT_HTTP_WORKERS = RELEASES_WITHOUT_GROUP_CONFIGS | {"bbc308c1"}
 
 
 class WithJwts(PermissionTable):
@@ -52,6 +55,15 @@ class LoginRightsInAnUpgrade(WithJwts):
         if sets_config and not RELEASES_WITHOUT_GROUP_CONFIGS.isdisjoint(OLD_PROGRAMS.parts):
             request = request._replace(status=501)
         return super().by_http(protocol, request, token)
+
+    def ways(self, protocol: str, name: str) -> list[tuple[str, Callable[[str], bool]]]:
+        """Such a leader gives out no receipt, so a worker's calls get one that is only well-formed."""
+        assert OLD_PROGRAMS
+        if "/v1/groups/*/*/" not in name or RELEASES_WITHOUT_HTTP_WORKERS.isdisjoint(OLD_PROGRAMS.parts):
+            return super().ways(protocol, name)
+        action = name.rpartition("/")[2]
+        query = "" if action == "take" else "?receipt=" + "0" * 48
+        return [("HTTP", partial(self.by_http, protocol, Http("POST", f"{QUEUE}/{action}{query}", status=501)))]
 
     def test_hold_under_a_leader_of_an_older_release(self) -> None:
         assert OLD_PROGRAMS

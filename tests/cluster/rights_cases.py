@@ -35,6 +35,8 @@ SET_READER = Http("PUT", "/v1/readers/app-reader/app-log", {"next": 0})
 SILENCE = Http("PUT", "/v1/silences?kind=no-backup")
 MAKE_LOG = Http("PUT", "/v1/logs/app-brief", {"retain_ms": None})
 REMOVE_LOG = Http("DELETE", "/v1/logs/app-brief")
+QUEUE = "/v1/groups/app-workers/app-jobs"
+TAKE_JOB = Http("POST", f"{QUEUE}/take")
 
 
 # The fields of a message, by their numbers in src/api/etcd/proto and their names in JSON. A list is a repeated field.
@@ -78,6 +80,14 @@ class Cases:
     def post(self, path: str, **fields: Any) -> Any:
         return json.loads(self.call(Http("POST", f"/v3/{path}", fields)))
 
+    def call_of_worker(self, action: str) -> list[Http]:
+        """Each action gets a new job, because a finished one cannot be renewed."""
+        self.call(Http("POST", "/v1/topics/app-jobs/messages", "hello"))
+        target = f"{QUEUE}/{action}"
+        if action != "take":
+            target += "?receipt=" + json.loads(self.call(Http("POST", f"{QUEUE}/take?wait=30s")))["receipt"]
+        return [Http(way, target) for way in ("POST", "PUT")]
+
     def packet(self, name: str) -> dict[str, Any]:
         node = {"nodeId": 0, "nodeIpAddr": "127.0.0.1", "port": "1"}
         member = {"address": "127.0.0.1:1", "priority": 0}
@@ -86,7 +96,7 @@ class Cases:
             "append": {"type": "append", "message": "hello"},
             "append with a lock": {"type": "append", "message": "hello",
                                    "lock": {"key": "app/key", "session": self.session}},
-            "backup": {"type": "backup", "level": 9},
+            "backup": {"type": "backup", "level": 10},
             "read": {"type": "read", "log": "app-log"},
             "append-to": {"type": "append-to", "log": "app-log", "message": "hello"},
             "change-log": {"type": "change-log", "action": "set", "log": "app-log"},
@@ -104,11 +114,14 @@ class Cases:
             "run that writes one key": {"type": "run", "caller": next(unique), "sequence": 1, "count": 1, "body": PUT},
             "abort-transaction": {"type": "abort-transaction", "producer": 1, "opened_at": 1},
             "renew": {"type": "renew", "sessions": []},
+            "call-jobs": {"type": "call-jobs", "action": "take", "log": "app-jobs", "limit": 1, "body": b"app-workers"},
         }.get(name, {"type": name})
 
     def http(self, name: str) -> list[Http]:
         """Most calls need no more than their name says."""
         method, path = name.split()[:2]
+        if path.startswith("/v1/groups/*/*/"):
+            return self.call_of_worker(path.rpartition("/")[2])
 
         def ending(end: str, body: Any = None) -> list[Http]:
             front, mark, query = path.partition("?")

@@ -20,7 +20,7 @@ from full_store import steps_in
 from harness import packets
 from harness.cluster import Node
 from harness.waiting import until
-from rights_cases import PUT, Cases, Etcd, Http, as_json, as_protobuf
+from rights_cases import PUT, TAKE_JOB, Cases, Etcd, Http, as_json, as_protobuf
 from rights_kafka_cases import REFUSALS, KafkaCases, errors_in
 from small_kafka import Connection
 from small_kafka_admin import ALTER_CONFIGS, log_in, logged_in
@@ -66,7 +66,7 @@ def rows() -> Iterator[tuple[str, str, str]]:
     """Returns protocol, need and name of each call. The name is the one in the metrics, which have the older paths."""
     for protocol, need, calls in re.findall(r"^\| (\w+) \| (.*) \| (`.*) \|$", TABLE.read_text(), re.MULTILINE):
         for call in calls.split(", "):
-            if "/records" not in call:
+            if "/records" not in call and "/v1/groups/*/*/" not in call:
                 call = call.replace("/v1/topics", "/v1/logs").replace("/v1/groups", "/v1/readers")
             yield protocol, need, call.replace("`", "`Kafka/", 1) if protocol == "Kafka" else call
 
@@ -363,6 +363,7 @@ class Rights(PermissionTable):
             self.call(Http("PUT", f"/v1/session/renew/{self.cases.session}"), at_learner)
             self.open_transaction("app-open", "app-log")
             self.call(Http("DELETE", "/v1/transactions/app-open"), at_learner)
+            self.call(TAKE_JOB, at_learner)
             # The step of a packet begins only when the packet has been let in.
             steps = self.steps()
             of_members = [call.strip("`") for _, need, call in rows() if need == "the secret"]

@@ -23,19 +23,19 @@ SUBJECTS = {
     "src/api/etcd": "etcd* grpc patroni rights beliefs logins_http",
     "src/api/grpc": "etcd* grpc checks logins_http",
     "src/api/http": "http bad_http log_calls console_calls committed_reads proxy readme shippers spellings rights "
-                    "logins_http kafka_queue_tools",
-    "src/api/kafka": "kafka* logins_kafka late_requests committed_reads rights topic_rules comparison",
+                    "logins_http kafka_queue_tools queue_*",
+    "src/api/kafka": "kafka* queue_* logins_kafka late_requests committed_reads rights topic_rules comparison",
     "src/api/problems": "doctor rights alerts start_files kafka_queue_tools",
     "src/api/syslog": "syslog senders",
     "src/backup": BACKUPS,
-    "src/bucket": "backup_bucket release route_choice start_files",
+    "src/bucket": "backup_bucket backup_role release route_choice start_files",
     "src/client": "clients ctl_failover killing files library log_tools jobs beliefs published_ports "
                   "logins_programs one_address",
     "src/compaction": "compaction combinations",
     "src/ctl": f"{BACKUPS} clients ctl_failover group_repair jobs keys_as_text kafka_transactions locks log_tools "
                "manual packaging reading recover retention_settings revocation secret services spellings storage "
                "typing_mistakes waits watch purge doctor beliefs published_ports logins_programs data_owner "
-               "one_address kafka_queue_tools wait_command old_copies",
+               "one_address kafka_queue_tools queue_commands wait_command old_copies",
     "src/election": f"{FAILOVER} links",
     "src/json_input": "topic_copies keys_as_text console_calls",
     "src/library": "library examples start beliefs logins_programs",
