@@ -1,0 +1,109 @@
+"""A search by timestamp finds the right record in segments and packed files, and reads little for it (KA13)."""
+import functools
+import pathlib
+import random
+
+from case import OLD_PROGRAMS, ClusterTest, with_older_release
+from harness.cluster import Node
+from harness.waiting import until
+from small_kafka import LIST_OFFSETS, PRODUCE, Connection, batch, with_gzip
+from upgrade_test import RELEASES_TO_GO_BACK_TO
+
+MIB = 1 << 20
+GREATEST = -3
+# Some producers' clocks are years ahead.
+FUTURE_MS = 4_000_000_000_000
+
+
+@functools.cache
+def filler() -> bytes:
+    return batch([bytes(1_000_000)], time_ms=1)
+
+
+def bytes_read_by(node: Node) -> int:
+    return int(pathlib.Path(f"/proc/{node.process.pid}/io").read_text().split()[1])
+
+
+class Searches(ClusterTest):
+    def setUp(self) -> None:
+        super().setUp()
+        self.chance = random.Random(1)
+        self.times: dict[str, list[int]] = {"orders": [], "messages": []}
+
+    def start(self) -> Node:
+        node: Node = self.cluster.add_node("--quiet")
+        self.ctl("topic", "orders", "--partitions", "1")
+        self.ctl("topic", "junk", "--partitions", "1")
+        return node
+
+    def ctl(self, *words: str) -> None:
+        done = self.cluster.ctl(*words)
+        self.assertEqual(0, done.returncode, done.stderr)
+
+    def restart(self, node: Node) -> None:
+        node.stop()
+        node.start()
+        self.cluster.wait_until_serving()
+
+    def fill(self, node: Node, rounds: int) -> None:
+        """Each round writes a megabyte to each of three topics, and some records with unordered timestamps."""
+        def produce(topic: str, records: bytes, time_ms: int) -> None:
+            response = kafka.ask(PRODUCE, 8, topics=[{"name": topic, "parts": [{"index": 0, "records": records}]}])
+            self.assertEqual(0, response["topics"][0]["parts"][0]["error"])
+            self.times.get(topic, []).append(time_ms)
+
+        with Connection(node.port) as kafka:
+            for _ in range(rounds):
+                produce("junk", filler(), 1)
+                for topic, times in self.times.items():
+                    produce(topic, filler(), 1)
+                    for pack in (bytes, with_gzip):
+                        time_ms = FUTURE_MS + 10 * len(times) + self.chance.randrange(200)
+                        produce(topic, pack(batch([b"m"], time_ms=time_ms)), time_ms)
+
+    def check_searches(self, node: Node, read_mib_max: int | None = None) -> None:
+        with Connection(node.port) as kafka:
+            for topic, times in self.times.items():
+                for wanted in (0, GREATEST, max(times) + 1, *self.chance.sample(range(FUTURE_MS, max(times)), 4)):
+                    least = max(times) if wanted == GREATEST else wanted
+                    expected = next(((at, time) for at, time in enumerate(times) if time >= least), (-1, -1))
+                    before = bytes_read_by(node)
+                    topics = [{"name": topic, "parts": [{"index": 0, "time": wanted}]}]
+                    found = kafka.ask(LIST_OFFSETS, 7, topics=topics)["topics"][0]["parts"][0]
+                    self.assertEqual((0, *expected), (found["error"], found["offset"], found["time"]), (topic, wanted))
+                    if read_mib_max is not None:
+                        self.assertLess(bytes_read_by(node) - before, read_mib_max * MIB, (topic, wanted))
+
+    def pack(self, node: Node) -> None:
+        self.ctl("topic", "junk", "--empty")
+        self.ctl("purge")
+        until(lambda: any((node.data / "log").glob("*.packed")), "the live messages are packed")
+
+
+class SearchByTimestamp(Searches):
+    def test_reads_little_of_segments_and_of_packed_files(self) -> None:
+        node = self.start()
+        self.fill(node, 50)
+        self.restart(node)
+        self.check_searches(node, read_mib_max=24)
+        self.pack(node)
+        self.fill(node, 5)
+        self.restart(node)
+        self.check_searches(node, read_mib_max=24)
+
+
+@with_older_release
+class UpgradedSearch(Searches):
+    def test_finds_the_same_records_in_the_files_of_either_release(self) -> None:
+        assert OLD_PROGRAMS is not None
+        if RELEASES_TO_GO_BACK_TO.isdisjoint(OLD_PROGRAMS.parts):
+            self.skipTest("that release cannot read what this one writes")
+        newer, self.cluster.programs = self.cluster.programs, OLD_PROGRAMS
+        node = self.start()
+        for other in (newer, OLD_PROGRAMS):
+            self.fill(node, 5)
+            self.pack(node)
+            self.fill(node, 25)
+            self.cluster.programs = other
+            self.restart(node)
+            self.check_searches(node)
