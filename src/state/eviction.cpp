@@ -10,8 +10,13 @@ namespace {
 constexpr std::size_t family_samples_min = 3;
 
 bool is_name_digit(char letter) { return letter >= '0' && letter <= '9'; }
+bool is_hex_letter(char letter) {
+  return (letter >= 'a' && letter <= 'f') || (letter >= 'A' && letter <= 'F');
+}
+// Each eviction classifies the letters of 16 names, and a search in a string would cost a call for each letter.
 bool is_name_separator(char letter) {
-  return std::string_view("-_.:/@ ").find(letter) != std::string_view::npos;
+  return letter == '-' || letter == '_' || letter == '.' || letter == ':' || letter == '/' || letter == '@' ||
+         letter == ' ';
 }
 
 // Replaces the generated words of a name by '#': "ui17-3f2a" becomes "ui#-#".
@@ -22,8 +27,8 @@ std::string pattern_of_name(std::string_view name) {
     const std::string_view word(name.begin(), std::ranges::find_if(name, is_name_separator));
     const std::string_view stem(word.begin(), std::ranges::find_if(word, is_name_digit));
     const bool has_digit = stem.size() < word.size();
-    const bool is_hex = stem.find_first_not_of("abcdefABCDEF") == std::string_view::npos &&
-                        (has_digit || stem.size() >= hex_letters_min);
+    const bool is_hex =
+        std::ranges::all_of(stem, is_hex_letter) && (has_digit || stem.size() >= hex_letters_min);
     if (!is_hex && std::ranges::all_of(word.substr(stem.size()), is_name_digit)) pattern += stem;
     if (is_hex || has_digit) pattern += '#';
     pattern += name.substr(word.size(), 1);
@@ -55,6 +60,8 @@ NameFamily largest_family(const EvictionSamples& samples, std::string (*key_of)(
   }
   NameFamily family{key_of};
   for (const std::string& key : keys) {
+    // No other family can be larger than one that has half of the samples.
+    if (2 * family.count >= keys.size()) break;
     const auto count = static_cast<std::size_t>(std::ranges::count(keys, key));
     if (!key.empty() && count > family.count) family = {key_of, key, count};
   }
