@@ -41,9 +41,9 @@ Result<Content> content_up_to(const OpenFile& file, std::uint64_t place) {
   return Content{place, *head, *tail};
 }
 
-Result<void> complete_head(const OpenFile& file, std::uint64_t size, Content& content) {
-  const auto bytes = std::min<std::uint64_t>(size, head_bytes_max);
-  if (bytes <= content.head.bytes) return {};
+Result<void> complete_head(const OpenFile& file, std::uint64_t end, Content& content) {
+  const auto bytes = std::min<std::uint64_t>(end, head_bytes_max);
+  if (bytes == content.head.bytes) return {};
   const auto head = fingerprint_at(file, 0, bytes);
   if (!head) return tl::unexpected(head.error());
   content.head = *head;

@@ -38,7 +38,7 @@ Result<bool> fits(const OpenFile& file, const Content& content);
 // The content of a file of which everything in front of `place` counts as read.
 Result<Content> content_up_to(const OpenFile& file, std::uint64_t place);
 
-// Takes the first bytes into the fingerprint that were not there before.
-Result<void> complete_head(const OpenFile& file, std::uint64_t size, Content& content);
+// Makes the head's fingerprint cover the data up to `end`. An older release may have included trailing zeros.
+Result<void> complete_head(const OpenFile& file, std::uint64_t end, Content& content);
 
 }  // namespace bellwether::producer::files

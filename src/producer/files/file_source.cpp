@@ -193,6 +193,7 @@ void FileSource::run() {
   lock.unlock();
   shipper.stop_reading();
   (void)shipper.work(steady_clock::now());
+  shipper.close();
 }
 
 void FileSource::run_tasks(std::unique_lock<std::mutex>& lock, Shipper& shipper) {

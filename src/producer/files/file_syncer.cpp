@@ -76,7 +76,7 @@ void FileSyncer::sync_file(const Followed& each) {
     if (!file || (*file)->info().value_or(FileInfo()).id != record.id) return;
     report(record.path, (*file)->sync());
   }
-  synced_.at(record.key).bytes = std::max(each.info.size, described_bytes(record));
+  synced_.at(record.key).bytes = std::max(each.written(), described_bytes(record));
 }
 
 void FileSyncer::report(const std::string& path, const Result<void>& synced) {

@@ -27,14 +27,20 @@ struct FileInfo {
   std::string not_a_file;  // "a directory", "a FIFO": nothing that can be shipped; empty: a regular file
   std::uint64_t size = 0;
   std::int64_t modified_ns = 0;
+  // The birth time tells apart two files with the same inode number. It is 0 if the file system has none.
+  std::uint64_t born_ns = 0;
   friend bool operator==(const FileInfo&, const FileInfo&) = default;
 };
+
+inline bool is_missing(const Error& error) { return error.code == std::errc::no_such_file_or_directory; }
 
 // Stays readable when the file is renamed or removed.
 class OpenFile {
  public:
   virtual ~OpenFile() = default;
   virtual Result<FileInfo> info() const = 0;
+  // Returns true if the file has no name left in any folder.
+  virtual bool is_deleted() const = 0;
   // Returns how many bytes it has read; fewer than asked for only at the end of the file.
   virtual Result<std::size_t> read(std::uint64_t offset, std::span<std::byte> into) const = 0;
   // Starts to write the file's cached data to the disk, and does not wait.

@@ -91,7 +91,7 @@ Piece GroupReader::cut(const Request& request, const Bytes& bytes, std::size_t k
     }
   };
   take_lines();
-  // Zeros at the end of a growing file may still be overwritten, so they are passed over only when they are in the way.
+  // The request ends with the file's data, so these zeros are a gap. They are skipped when they are in the way.
   if (builder_.empty() && (is_whole || cutter.is_too_long()) && news.text().starts_with('\0')) {
     piece.content = moved(request.content, bytes, known, zeros_in_front(news.text()));
     return piece;

@@ -39,7 +39,8 @@ class GroupReader {
   struct Request {
     Content content;  // where to go on
     bool is_inside_line = false;
-    std::uint64_t size = 0;  // nothing behind that is read
+    // Nothing after this offset is read. The caller leaves out trailing zeros, which may still be overwritten.
+    std::uint64_t size = 0;
     std::uint64_t lines_max = UINT32_MAX;
     bool takes_last_line = false;  // also if it has no newline
     std::string origin;            // precedes each line

@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <sys/stat.h>
+#include <sys/sysmacros.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -26,12 +27,21 @@ std::string kind_of(mode_t mode) {
   return "a device";
 }
 
-FileInfo info_of(const struct stat& status) {
+std::int64_t nanoseconds_of(const statx_timestamp& time) {
   constexpr std::int64_t ns_per_s = 1'000'000'000;
-  return {{status.st_dev, status.st_ino},
-          kind_of(status.st_mode),
-          static_cast<std::uint64_t>(status.st_size),
-          status.st_mtim.tv_sec * ns_per_s + status.st_mtim.tv_nsec};
+  return time.tv_sec * ns_per_s + time.tv_nsec;
+}
+
+Result<FileInfo> info_of(int descriptor, const char* path, int flags) {
+  struct statx status {};
+  if (::statx(descriptor, path, flags | AT_NO_AUTOMOUNT, STATX_BASIC_STATS | STATX_BTIME, &status) != 0)
+    return last_error();
+  const bool has_birth = (status.stx_mask & STATX_BTIME) != 0;
+  return FileInfo{{makedev(status.stx_dev_major, status.stx_dev_minor), status.stx_ino},
+                  kind_of(status.stx_mode),
+                  status.stx_size,
+                  nanoseconds_of(status.stx_mtime),
+                  has_birth ? static_cast<std::uint64_t>(nanoseconds_of(status.stx_btime)) : 0};
 }
 
 class PosixFile : public OpenFile {
@@ -41,10 +51,11 @@ class PosixFile : public OpenFile {
   PosixFile(const PosixFile&) = delete;
   PosixFile& operator=(const PosixFile&) = delete;
 
-  Result<FileInfo> info() const override {
+  Result<FileInfo> info() const override { return info_of(descriptor_, "", AT_EMPTY_PATH); }
+
+  bool is_deleted() const override {
     struct stat status {};
-    if (::fstat(descriptor_, &status) != 0) return last_error();
-    return info_of(status);
+    return ::fstat(descriptor_, &status) == 0 && status.st_nlink == 0;
   }
 
   Result<std::size_t> read(std::uint64_t offset, std::span<std::byte> into) const override {
@@ -94,11 +105,7 @@ std::vector<std::string> PosixFileSystem::names_in(const std::string& folder) {
   return names;
 }
 
-Result<FileInfo> PosixFileSystem::info(const std::string& path) {
-  struct stat status {};
-  if (::stat(path.c_str(), &status) != 0) return last_error();
-  return info_of(status);
-}
+Result<FileInfo> PosixFileSystem::info(const std::string& path) { return info_of(AT_FDCWD, path.c_str(), 0); }
 
 // A FIFO that has taken the name meanwhile must not hold up anything.
 Result<std::unique_ptr<OpenFile>> PosixFileSystem::open(const std::string& path) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <filesystem>
 
 namespace bellwether::producer::files {
 namespace {
@@ -42,6 +43,10 @@ std::vector<std::string> names_before_rotation(std::string_view name) {
       found.push_back(before + std::string(name.substr(dot)));
   }
   return found;
+}
+
+bool has_same_extension(std::string_view path, std::string_view other) {
+  return std::filesystem::path(path).extension() == std::filesystem::path(other).extension();
 }
 
 bool is_compressed(std::string_view name) {

@@ -12,6 +12,9 @@ namespace bellwether::producer::files {
 // The names that a log may have had before it was rotated to `name`; a name can be read in several ways.
 std::vector<std::string> names_before_rotation(std::string_view name);
 
+// Returns true for app-20261221.log and app.log. Such a name may also be that of another log.
+bool has_same_extension(std::string_view path, std::string_view other);
+
 bool is_compressed(std::string_view name);  // app.log.2.gz
 bool has_wildcard(std::string_view pattern);
 

@@ -18,8 +18,7 @@ constexpr std::chrono::seconds answers_saved_every{1};
 
 Shipper::Shipper(FileSystem& files, StateStore& store, Outlet& outlet, ShipperOptions options, State state,
                  Catalogue::Say say)
-    : store_(store),
-      outlet_(outlet),
+    : outlet_(outlet),
       options_(std::move(options)),
       say_(std::move(say)),
       catalogue_(files, options_.files, state, say_),
@@ -32,6 +31,7 @@ Shipper::Shipper(FileSystem& files, StateStore& store, Outlet& outlet, ShipperOp
       unsent_(state.groups.size()),
       lines_left_(options_.lines_max.value_or(std::numeric_limits<std::uint64_t>::max())),
       partitions_(state.partitions),
+      writer_(store, catalogue_, partitions_),
       may_lack_name_(options_.has_name && state.producer != no_producer),
       saved_groups_(state.groups.size()) {
   for (const GroupRecord& record : state.groups) {
@@ -45,6 +45,7 @@ void Shipper::on_acknowledged(std::optional<std::uint32_t> partition) {
   const Group& group = groups_.front();
   if (partition && group.hash && (partition != group.hash || !partitions_.contains(group.log))) {
     partitions_[group.log] = *partition;
+    writer_.on_partition_changed(group.log);
     is_unsaved_ = true;
   }
   bytes_ -= groups_.front().record.to - groups_.front().record.from;
@@ -53,8 +54,14 @@ void Shipper::on_acknowledged(std::optional<std::uint32_t> partition) {
 
 void Shipper::drain(TimePoint now) {
   look(now);
+  // The second look decides about the files that the first one has found.
+  catalogue_.expect_last_look();
+  look(now);
   is_draining_ = true;
 }
+
+// A failure does no harm to this release, which reads both formats.
+void Shipper::close() { (void)writer_.fold_updates(); }
 
 // A shipper that has not reached the cluster yet waits for it only if there is something to ship.
 bool Shipper::is_drained() {
@@ -70,12 +77,24 @@ void Shipper::look(TimePoint now) {
   catalogue_.look(now);
   std::set<std::uint32_t> needed;
   for (const Group& group : groups_) needed.insert(group.record.file);
-  catalogue_.forget_gone_files(needed);
-  // Files that a pattern matches may come and go without end, so their partitions are forgotten with them.
+  if (catalogue_.forget_gone_files(needed)) forget_partitions();
+}
+
+// Files that a pattern matches may come and go without end, so their partitions are forgotten with them.
+void Shipper::forget_partitions() {
+  if (partitions_.empty()) return;
   const std::vector<std::string>& patterns = options_.files.patterns;
+  std::set<std::string_view> missing;
+  for (const FileRecord& record : catalogue_.former().records()) {
+    if (may_return(record)) missing.insert(record.log);
+  }
   std::erase_if(partitions_, [&](const auto& each) {
-    return !catalogue_.logs().contains(each.first) && is_named_by(patterns, each.first) &&
-           std::ranges::find(patterns, each.first) == patterns.end();
+    const std::string& log = each.first;
+    const bool is_forgotten = !catalogue_.logs().contains(log) && !missing.contains(log) &&
+                              is_named_by(patterns, log) &&
+                              std::ranges::find(patterns, log) == patterns.end();
+    if (is_forgotten) writer_.on_partition_changed(log);
+    return is_forgotten;
   });
 }
 
@@ -192,10 +211,12 @@ Shipper::Found Shipper::read_again(Group& group, Followed* file) {
   GroupRecord& record = group.record;
   const bool is_gone = file == nullptr || file->is_gone;
   if (!is_gone && !catalogue_.reopen(*file)) return Found::not_yet;
+  const bool may_come_back = is_gone && catalogue_.rewind_missing(record.file, record.from);
   const auto say_lost = [&](std::uint64_t from) {
     say_("what " + (file == nullptr ? std::string("a file") : file->record.log) + " had from byte " +
          std::to_string(from) + " to " + std::to_string(record.to) +
-         " was not stored, and is gone from the file: it is lost");
+         " was not stored, and is gone from the file: it is lost" +
+         (may_come_back ? ", unless the file returns" : ""));
     catalogue_.note_loss();
     return Found::not_all;
   };
@@ -215,7 +236,7 @@ Shipper::Found Shipper::read_again(Group& group, Followed* file) {
   request.content.place = record.from;
   request.origin = record.origin;
   request.key_bytes = record.message_key.size();
-  request.size = std::min(file->info.size, record.to);
+  request.size = std::min(file->written(), record.to);
   if (request.size <= record.from) return say_lost(record.from);
   auto rest = reader_.next(*file->file, request);
   if (!rest || !*rest || (*rest)->lines == 0) return say_lost(record.from);
@@ -270,7 +291,7 @@ bool Shipper::read_files(TimePoint now) {
 }
 
 // A newer file of a log has its turn when the older ones are read to their ends.
-bool Shipper::read_from(Catalogue::Log& log, TimePoint now) {
+bool Shipper::read_from(Log& log, TimePoint now) {
   bool misses_older_file = false;
   for (const auto& each : log.files) {
     misses_older_file = misses_older_file || each->is_looked_for();
@@ -292,11 +313,12 @@ bool Shipper::take_piece(Followed& each, TimePoint now) {
   GroupReader::Request request;
   request.content = each.record.content;
   request.is_inside_line = each.record.is_inside_line;
-  request.size = each.info.size;
+  request.size = each.written();
   request.lines_max = std::min<std::uint64_t>(lines_left_, std::numeric_limits<std::uint32_t>::max());
   request.key_bytes = options_.key.size();
   request.takes_last_line = each.is_complete(now);
-  if (options_.machine) request.origin = printable(*options_.machine + " " + each.record.log) + ": ";
+  const std::string& path = each.record.origin.empty() ? each.record.log : each.record.origin;
+  if (options_.machine) request.origin = printable(*options_.machine + " " + path) + ": ";
   Result<std::optional<Piece>> read = reader_.next(*each.file, request);
   if (!read) return on_unreadable(each, read.error()), false;
   if (!*read) return false;
@@ -335,21 +357,19 @@ void Shipper::on_unreadable(Followed& each, const Error& error) {
 
 // ---- writing the state, and sending
 
-State Shipper::state() const {
+State Shipper::progress() const {
   State state;
   state.destination = destination_;
   state.cluster = cluster_;
   state.producer = producer_;
   state.next = next_;
-  state.partitions = partitions_;
-  catalogue_.fill_in(state);
   for (const Group& group : groups_) state.groups.push_back(group.record);
   return state;
 }
 
 bool Shipper::save() {
   syncer_.sync();
-  const Result<void> saved = store_.save(to_text(state()));
+  const Result<void> saved = writer_.save(progress());
   const std::string problem = saved ? std::string() : saved.error().what;
   if (problem != save_problem_ && !saved) say_("nothing is sent until the state can be written: " + problem);
   if (problem != save_problem_ && saved) say_("the state can be written again");

@@ -23,16 +23,9 @@
 #include "producer/files/file_syncer.hpp"
 #include "producer/files/group_reader.hpp"
 #include "producer/files/state.hpp"
+#include "producer/files/state_writer.hpp"
 
 namespace bellwether::producer::files {
-
-// Where the state is kept.
-class StateStore {
- public:
-  virtual ~StateStore() = default;
-  virtual Result<std::string> load() = 0;                  // empty: there is none yet
-  virtual Result<void> save(const std::string& text) = 0;  // durable when it returns
-};
 
 // The way to the cluster: what client::Appender does for callers with on_registered.
 class Outlet {
@@ -71,6 +64,8 @@ class Shipper {
   // Reads the files up to their present sizes, and then stops reading.
   void drain(TimePoint now);
   void stop_reading() { is_stopping_ = true; }
+  // Leaves the state in the format that older releases read. This is the last call.
+  void close();
 
   void look(TimePoint now);
   // Reads, writes the state and sends, as far as there is room. Returns whether it got anywhere.
@@ -80,7 +75,9 @@ class Shipper {
   bool is_at_end() const { return is_stopping_ || lines_left_ == 0; }  // nothing more will be read
   bool has_unsent() const { return unsent_ > 0; }
   // Every whole line that the last look saw is stored.
-  bool has_shipped_all() const { return is_ready_ && groups_.empty() && !registration_ && !is_held_up_; }
+  bool has_shipped_all() const {
+    return is_ready_ && groups_.empty() && !registration_ && !is_held_up_ && !catalogue_.has_undecided();
+  }
   Catalogue& catalogue() { return catalogue_; }
 
  private:
@@ -101,7 +98,7 @@ class Shipper {
   Found read_groups_again();
   Found read_again(Group& group, Followed* file);
   bool read_files(TimePoint now);
-  bool read_from(Catalogue::Log& log, TimePoint now);
+  bool read_from(Log& log, TimePoint now);
   bool take_piece(Followed& each, TimePoint now);
   void on_unreadable(Followed& each, const Error& error);
   bool has_room() const;
@@ -110,9 +107,9 @@ class Shipper {
   std::optional<std::uint32_t> hash_for(const std::string& log) const;
   bool save();
   void send_saved();
-  State state() const;
+  State progress() const;
+  void forget_partitions();
 
-  StateStore& store_;
   Outlet& outlet_;
   ShipperOptions options_;
   Catalogue::Say say_;
@@ -132,6 +129,7 @@ class Shipper {
   // The space for batches ran out before this log file was read, so it has the next turn.
   std::string next_log_;
   std::map<std::string, std::uint32_t> partitions_;
+  StateWriter writer_;
 
   // The producer may be of the time before this program had a name. It gets another one before more is read.
   bool may_lack_name_ = false;

@@ -3,12 +3,16 @@
 #include <array>
 #include <charconv>
 #include <cstdio>
+#include <list>
+#include <optional>
+#include <utility>
 
 namespace bellwether::producer::files {
 namespace {
 
 constexpr std::string_view first_words = "bellwether-producer state ";
 constexpr std::string_view first_line = "bellwether-producer state 1";
+constexpr std::string_view first_line_with_updates = "bellwether-producer state 2";
 
 std::string hexadecimal(std::uint64_t number) {
   std::array<char, 17> text{};
@@ -53,16 +57,20 @@ std::string text_of(const Fingerprint& fingerprint) {
   return std::to_string(fingerprint.bytes) + " " + hexadecimal(fingerprint.sum);
 }
 
-std::string text_of(const FileRecord& file) {
-  std::string text = words({{"file", file.key},
-                            {"place", file.content.place},
-                            {"device", file.id.device},
-                            {"inode", file.id.inode}});
+// Each line begins with the prefix.
+std::string text_of(const FileRecord& file, const std::string& prefix) {
+  std::string text = prefix + words({{"file", file.key},
+                                     {"place", file.content.place},
+                                     {"device", file.id.device},
+                                     {"inode", file.id.inode}});
   text += " head " + text_of(file.content.head) + " tail " + text_of(file.content.tail);
   if (file.is_inside_line) text += " inside-line";
   if (file.is_ignored) text += " ignored-copy-of " + std::to_string(file.copy_of);
-  text += "\nlog " + escaped(file.log) + "\npath " + escaped(file.path) + "\n";
-  return file.target.empty() ? text : text + "#target " + escaped(file.target) + "\n";
+  text += "\n" + prefix + "log " + escaped(file.log) + "\n" + prefix + "path " + escaped(file.path) + "\n";
+  if (!file.target.empty()) text += prefix + "#target " + escaped(file.target) + "\n";
+  if (!file.origin.empty()) text += prefix + "#named " + escaped(file.origin) + "\n";
+  if (file.born_ns != 0) text += prefix + words({{"#born", file.born_ns}}) + "\n";
+  return text;
 }
 
 std::string note_line(std::string_view kind, std::uint64_t number, const std::string& text) {
@@ -113,7 +121,7 @@ class Line {
   bool fits_ = true;
 };
 
-bool read_file(Line line, State& state) {
+bool read_file(Line line, std::vector<FileRecord>& files) {
   FileRecord file;
   line.number(file.key).name("place").number(file.content.place);
   line.name("device").number(file.id.device).name("inode").number(file.id.inode);
@@ -127,7 +135,7 @@ bool read_file(Line line, State& state) {
   const bool is_possible = file.content.tail.bytes <= file.content.place &&
                            file.content.tail.bytes <= tail_bytes_max &&
                            file.content.head.bytes <= head_bytes_max;
-  state.files.push_back(std::move(file));
+  files.push_back(std::move(file));
   return line.fits() && is_possible;
 }
 
@@ -159,35 +167,126 @@ bool read_producer(Line line, State& state) {
   return line.fits() && state.next > 0;
 }
 
+bool read_line_of_file(std::string_view text, std::vector<FileRecord>& files) {
+  Line line(text);
+  const std::string_view kind = line.word();
+  if (kind == "file") return read_file(line, files);
+  if (files.empty()) return kind.starts_with('#');
+  if (kind == "log") return files.back().log = unescaped(line.rest()), true;
+  if (kind == "path") return files.back().path = unescaped(line.rest()), true;
+  if (kind == "#target") files.back().target = unescaped(line.rest());
+  if (kind == "#named") files.back().origin = unescaped(line.rest());
+  if (kind == "#born") line.number(files.back().born_ns);
+  return kind.starts_with('#');
+}
+
 bool read_line(std::string_view text, State& state) {
   Line line(text);
   const std::string_view kind = line.word();
-  if (kind == "#target" && !state.files.empty()) state.files.back().target = unescaped(line.rest());
+  if (text.empty()) return true;
+  if (kind == "#former") return read_line_of_file(line.rest(), state.former);
   if (kind == "#origin") read_note(line, state, &GroupRecord::origin);
   if (kind == "#key") read_note(line, state, &GroupRecord::message_key);
   if (kind == "#partition") read_partition(line, state);
-  if (text.empty() || text.front() == '#') return true;
-  if (kind == "file") return read_file(line, state);
   if (kind == "group") return read_group(line, state);
   if (kind == "producer") return read_producer(line, state);
   if (kind == "destination") return state.destination = line.rest(), true;
   if (kind == "cluster") return state.cluster = line.rest(), true;
   if (kind == "pattern") return state.patterns.push_back(unescaped(line.rest())), true;
-  if (state.files.empty()) return false;
-  if (kind == "log") return state.files.back().log = unescaped(line.rest()), true;
-  if (kind == "path") return state.files.back().path = unescaped(line.rest()), true;
-  return false;
+  return read_line_of_file(text, state.files);
+}
+
+bool read_line(std::string_view text, StateUpdate& update) {
+  Line line(text);
+  const std::string_view kind = line.word();
+  if (kind == "drop-file") return line.number(update.dropped_files.emplace_back()).fits();
+  if (kind == "drop-former") return line.number(update.dropped_former.emplace_back()).fits();
+  if (kind == "drop-partition") return update.dropped_partitions.push_back(unescaped(line.rest())), true;
+  if (kind != "order") return read_line(text, update.changed);
+  while (line.has_more()) line.number(update.order.emplace_back());
+  return line.fits();
+}
+
+// Removes the first line from the text. Returns nullopt if the text has no whole line.
+std::optional<std::string_view> take_line(std::string_view& text) {
+  const auto end = text.find('\n');
+  if (end == std::string_view::npos) return std::nullopt;
+  return std::exchange(text, text.substr(end + 1)).substr(0, end);
 }
 
 tl::unexpected<Error> unreadable(std::string what) {
   return failure(std::errc::invalid_argument, std::move(what));
 }
 
-}  // namespace
+Fingerprint fingerprint_of_text(std::string_view text) {
+  return fingerprint_of(std::as_bytes(std::span(text)));
+}
 
-std::string to_text(const State& state) {
-  std::string text = std::string(first_line) +
-                     "\n# How far each file was shipped, and the groups of lines without an answer.\n";
+// Removes the first update from the text, and returns its lines. Returns nullopt if the update is not intact.
+std::optional<std::string_view> take_update(std::string_view& text) {
+  std::string_view rest = text;
+  Fingerprint wanted;
+  if (!Line(take_line(rest).value_or("")).name("update").fingerprint(wanted).fits()) return std::nullopt;
+  const std::string_view lines = rest.substr(0, wanted.bytes);
+  if (fingerprint_of_text(lines) != wanted) return std::nullopt;
+  text = rest.substr(lines.size());
+  return lines;
+}
+
+// Keeps records in order while updates replace, move and drop them by key.
+class OrderedRecords {
+ public:
+  explicit OrderedRecords(const std::vector<FileRecord>& records) { apply(records, {}); }
+
+  void apply(const std::vector<FileRecord>& changed, const std::vector<std::uint32_t>& dropped) {
+    for (const std::uint32_t key : dropped) {
+      if (const auto found = by_key_.extract(key)) records_.erase(found.mapped());
+    }
+    for (const FileRecord& record : changed) {
+      const auto [found, is_new] = by_key_.try_emplace(record.key);
+      if (is_new) found->second = records_.emplace(records_.end());
+      *found->second = record;
+    }
+  }
+  void move_to_end(std::uint32_t key) {
+    const auto found = by_key_.find(key);
+    if (found != by_key_.end()) records_.splice(records_.end(), records_, found->second);
+  }
+  std::vector<FileRecord> all() const { return {records_.begin(), records_.end()}; }
+
+ private:
+  std::list<FileRecord> records_;
+  std::map<std::uint32_t, std::list<FileRecord>::iterator> by_key_;
+};
+
+Result<State> with_updates(State state, std::string_view text) {
+  OrderedRecords files(state.files);
+  OrderedRecords former(state.former);
+  while (std::optional<std::string_view> lines = take_update(text)) {
+    StateUpdate update;
+    while (const auto line = take_line(*lines)) {
+      if (!read_line(*line, update))
+        return unreadable("an update cannot be understood: " + std::string(*line));
+    }
+    state.cluster = update.changed.cluster;
+    state.producer = update.changed.producer;
+    state.next = update.changed.next;
+    state.groups = update.changed.groups;
+    for (const std::string& log : update.dropped_partitions) state.partitions.erase(log);
+    for (const auto& [log, partition] : update.changed.partitions) state.partitions[log] = partition;
+    files.apply(update.changed.files, update.dropped_files);
+    former.apply(update.changed.former, update.dropped_former);
+    for (const std::uint32_t key : update.order) files.move_to_end(key);
+  }
+  if (text.find("\nupdate ") != std::string_view::npos)
+    return unreadable("an update before the last one is damaged");
+  state.files = files.all();
+  state.former = former.all();
+  return state;
+}
+
+std::string lines_of(const State& state) {
+  std::string text;
   // This line has no #, so that an older release refuses the state instead of shipping to `messages` with it.
   if (!state.destination.empty()) text += "destination " + state.destination + "\n";
   if (!state.cluster.empty()) text += "cluster " + state.cluster + "\n";
@@ -195,24 +294,51 @@ std::string to_text(const State& state) {
     text += words({{"producer", number(state.producer)}, {"next", state.next}}) + "\n";
   for (const std::string& pattern : state.patterns) text += "pattern " + escaped(pattern) + "\n";
   for (const auto& [log, partition] : state.partitions) text += note_line("#partition", partition, log);
-  for (const FileRecord& file : state.files) text += text_of(file);
+  for (const FileRecord& file : state.files) text += text_of(file, "");
+  for (const FileRecord& file : state.former) text += text_of(file, "#former ");
   for (const GroupRecord& group : state.groups) text += text_of(group);
-  return text + "end\n";
+  return text;
+}
+
+}  // namespace
+
+std::string to_text(const State& state) {
+  return std::string(first_line) +
+         "\n# How far each file was shipped, and the groups of lines without an answer.\n" + lines_of(state) +
+         "end\n";
+}
+
+// An older release stops reading at "end". The number makes it refuse the state instead of missing the updates.
+std::string open_for_updates(std::string_view text) {
+  return std::string(first_line_with_updates).append(text.substr(first_line.size()));
+}
+
+bool is_open_for_updates(std::string_view text) { return take_line(text) == first_line_with_updates; }
+
+std::string to_text(const StateUpdate& update) {
+  std::string text = lines_of(update.changed);
+  for (const std::uint32_t key : update.dropped_files) text += words({{"drop-file", key}}) + "\n";
+  for (const std::uint32_t key : update.dropped_former) text += words({{"drop-former", key}}) + "\n";
+  for (const std::string& log : update.dropped_partitions) text += "drop-partition " + escaped(log) + "\n";
+  if (!update.order.empty()) {
+    text += "order";
+    for (const std::uint32_t key : update.order) text.append(" ").append(std::to_string(key));
+    text += "\n";
+  }
+  return "update " + text_of(fingerprint_of_text(text)) + "\n" + text;
 }
 
 Result<State> parse_state(std::string_view text) {
   State state;
-  for (std::size_t number = 1; !text.empty(); ++number) {
-    const auto end = text.find('\n');
-    if (end == std::string_view::npos) break;
-    const std::string_view line = text.substr(0, end);
-    text.remove_prefix(end + 1);
-    if (number == 1 && line != first_line) {
+  const bool has_updates = is_open_for_updates(text);
+  for (std::size_t number = 1; const auto taken = take_line(text); ++number) {
+    const std::string_view line = *taken;
+    if (number == 1 && line != first_line && !has_updates) {
       const bool is_newer = line.starts_with(first_words);
       return unreadable(is_newer ? "it is of another release (\"" + std::string(line) + "\")"
                                  : std::string("it is not a state file of bellwether-producer"));
     }
-    if (line == "end") return state;
+    if (line == "end") return has_updates ? with_updates(std::move(state), text) : std::move(state);
     if (number > 1 && !read_line(line, state))
       return unreadable("line " + std::to_string(number) + " cannot be understood: " + std::string(line));
   }

@@ -1,6 +1,9 @@
 // producer/files/state.hpp: what a producer of files has to know after a restart, and its form as text. A batch is in the
 // state before it is sent: after a kill exactly the same batch goes out again, under the same number.
 // Lines that an older release can do without begin with # and a word, because that release skips them as comments.
+//
+// Format 1 is one snapshot, up to the line "end". In format 2, updates follow the snapshot. Each begins with the line
+// "update BYTES CHECKSUM". A torn last update is ignored, because nothing is sent before its update is durable.
 // Errors:  a text that this release cannot read is refused with the line that is wrong.
 #pragma once
 
@@ -17,6 +20,8 @@
 
 namespace bellwether::producer::files {
 
+constexpr std::uint32_t copy_of_nothing = 0;
+
 // A file that is followed, by whatever name it has now.
 struct FileRecord {
   std::uint32_t key = 0;  // by which batches name it
@@ -24,10 +29,14 @@ struct FileRecord {
   std::string path;       // where it was last, as app.log.1
   // If the log is reached through a symbolic link, this is the file's own name. The file is found there after the link has moved.
   std::string target;
+  // If this is set, --with-origin names it in place of the log.
+  std::string origin;
   FileId id;
+  std::uint64_t born_ns = 0;
   Content content;
   bool is_inside_line = false;  // the place is in the middle of a line that is left out
   // It is not read, and noted only so that it is not taken for a new file: it is older than the first start, or a copy.
+  // If it might be a log of its own, its position is the size at which it was judged. Otherwise that is 0.
   bool is_ignored = false;
   std::uint32_t copy_of = 0;  // the key of the file that it begins like; 0: none
   friend bool operator==(const FileRecord&, const FileRecord&) = default;
@@ -59,10 +68,27 @@ struct State {
   std::vector<GroupRecord> groups;    // in the order of their numbers
   // The partition in which the lines of each log were last stored, by the path of the log.
   std::map<std::string, std::uint32_t> partitions{};
+  // These files have disappeared, in this order.
+  std::vector<FileRecord> former{};
   friend bool operator==(const State&, const State&) = default;
 };
 
+struct StateUpdate {
+  // The producer and the batches replace the earlier ones. Files and partitions are added or replaced.
+  State changed;
+  std::vector<std::uint32_t> dropped_files;
+  std::vector<std::uint32_t> dropped_former;
+  std::vector<std::string> dropped_partitions;
+  // The files with these keys move to the end, in this order.
+  std::vector<std::uint32_t> order;
+};
+
+// Returns the state in format 1.
 std::string to_text(const State& state);
+// Turns a text of format 1 into format 2, to which updates can be appended.
+std::string open_for_updates(std::string_view text);
+bool is_open_for_updates(std::string_view text);
+std::string to_text(const StateUpdate& update);
 Result<State> parse_state(std::string_view text);
 
 }  // namespace bellwether::producer::files

@@ -10,7 +10,7 @@
 #include <filesystem>
 #include <string_view>
 
-#include "producer/files/catalogue.hpp"
+#include "producer/files/lister.hpp"
 #include "producer/files/posix_file_system.hpp"
 #include "settings/state_folder.hpp"
 
@@ -62,6 +62,16 @@ bool write_all(int file, std::string_view text) {
     text.remove_prefix(static_cast<std::size_t>(bytes));
   }
   return true;
+}
+
+Result<void> write_durably(const std::string& path, int flags, std::string_view text) {
+  const int file = ::open(path.c_str(), O_WRONLY | O_CLOEXEC | flags, for_the_owner_alone);
+  if (file < 0) return failed("write", path);
+  const bool is_written = write_all(file, text) && ::fdatasync(file) == 0;
+  auto failure = failed("write", path);
+  const bool is_closed = ::close(file) == 0;
+  if (!is_written || !is_closed) return failure;
+  return {};
 }
 
 // Returns an empty text if the file is not there.
@@ -142,14 +152,11 @@ StateFile::~StateFile() {
 
 Result<std::string> StateFile::load() { return read_text(path_); }
 
+Result<void> StateFile::append(const std::string& text) { return write_durably(path_, O_APPEND, text); }
+
 Result<void> StateFile::save(const std::string& text) {
   const std::string new_path = path_ + ".new";
-  const int file = ::open(new_path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, for_the_owner_alone);
-  if (file < 0) return failed("write", new_path);
-  const bool is_written = write_all(file, text) && ::fdatasync(file) == 0;
-  auto failure = failed("write", new_path);
-  const bool is_closed = ::close(file) == 0;
-  if (!is_written || !is_closed) return failure;
+  if (auto written = write_durably(new_path, O_CREAT | O_TRUNC, text); !written) return written;
   if (::rename(new_path.c_str(), path_.c_str()) != 0) return failed("replace", path_);
   if (::fsync(folder_) != 0) return failed("sync the folder of", path_);
   return {};

@@ -1,5 +1,5 @@
 // producer/files/state_file.hpp: the file that keeps a producer's state, and the lock that keeps a second producer from it.
-// The file is replaced as a whole: after a crash either the former state is there or the new one.
+// A save replaces the file as a whole, so a crash leaves either the former state or the new one.
 // Threads: one.
 #pragma once
 
@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "base/result.hpp"
-#include "producer/files/shipper.hpp"
+#include "producer/files/state_writer.hpp"
 
 namespace bellwether::producer::files {
 
@@ -36,6 +36,7 @@ class StateFile : public StateStore {
   const std::string& path() const { return path_; }
   Result<std::string> load() override;
   Result<void> save(const std::string& text) override;
+  Result<void> append(const std::string& text) override;
 
  private:
   StateFile(std::string path, int lock, int folder) : path_(std::move(path)), lock_(lock), folder_(folder) {}

@@ -20,6 +20,11 @@ class Story {
     // meet packets of the former one.
     shipping_.packets_outlive_a_start = seed % 2 == 0;
     shipping_.options.has_name = seed % 3 == 0;
+    // Idle files make the state so large that it gets updates appended.
+    for (int idle = 0; idle < 30 && seed % 7 < 3; ++idle)
+      shipping_.files.create("/log/w" + std::to_string(idle) + ".log");
+    // With these names, only the content tells a copy from another log.
+    keeps_extension_ = seed % 11 < 4;
     if (seed % 5 < 2) {
       shipping_.options.files.open_files_max = seed % 5;
       shipping_.files.descriptors_left = seed % 5 + 2;
@@ -119,7 +124,10 @@ class Story {
     end_line(web);
   }
 
-  std::string rotated(const std::string& path, int number) { return path + "." + std::to_string(number); }
+  std::string rotated(const std::string& path, int number) const {
+    const std::string suffix = "." + std::to_string(number);
+    return keeps_extension_ ? std::string(path).insert(path.rfind('.'), suffix) : path + suffix;
+  }
   void make_way(const std::string& path) {
     end_line(path);
     int last = 1;
@@ -150,6 +158,7 @@ class Story {
 
   std::mt19937_64 random_;
   int kills_ = 0;
+  bool keeps_extension_ = false;
   std::string told_;
   std::set<std::string> may_be_lost_;
   Shipping shipping_;

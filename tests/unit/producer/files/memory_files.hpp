@@ -32,6 +32,19 @@ class MemoryFiles : public FileSystem {
     names_.erase(from);
   }
   void remove(const std::string& path) { names_.erase(path); }
+  // Writes as into a mapped file, without a change of the modification time.
+  void overwrite(const std::string& path, std::size_t offset, const std::string& text) {
+    at(path)->text.replace(offset, text.size(), text);
+  }
+  void resize(const std::string& path, std::size_t bytes) {
+    at(path)->text.resize(bytes);
+    at(path)->modified_ns = ++clock_;
+  }
+  void rename_folder(const std::string& from, const std::string& to) {
+    for (const auto& [path, file] : std::map(names_)) {
+      if (folder_of(path) == from) rename(path, to + path.substr(from.size()));
+    }
+  }
   void truncate(const std::string& path) {
     at(path)->text.clear();
     at(path)->modified_ns = ++clock_;
@@ -67,6 +80,7 @@ class MemoryFiles : public FileSystem {
   int syncs = 0;
   bool syncs_fail = false;
 
+  bool has_birth_times = true;
   std::size_t descriptors_left = SIZE_MAX;
   std::uint64_t device = 1;                 // may change when the machine starts anew
   std::function<void()> on_access = [] {};  // before each call; may throw, as if the process was killed there
@@ -120,11 +134,14 @@ class MemoryFiles : public FileSystem {
     std::string durable_text;
     std::uint64_t inode = 0;
     std::int64_t modified_ns = 0;
+    std::uint64_t born_ns = 0;
     std::string kind;
     bool is_unreadable = false;
     std::set<std::uint64_t>* inodes = nullptr;
     ~File() { inodes->erase(inode); }
-    FileInfo info(std::uint64_t device) const { return {{device, inode}, kind, text.size(), modified_ns}; }
+    FileInfo info(std::uint64_t device) const {
+      return {{device, inode}, kind, text.size(), modified_ns, born_ns};
+    }
   };
   class Open : public OpenFile {
    public:
@@ -139,6 +156,9 @@ class MemoryFiles : public FileSystem {
       const std::size_t bytes = std::min<std::size_t>(into.size(), file_->text.size() - offset);
       if (bytes > 0) std::memcpy(into.data(), file_->text.data() + offset, bytes);
       return bytes;
+    }
+    bool is_deleted() const override {
+      return std::ranges::none_of(files_.names_, [this](const auto& name) { return name.second == file_; });
     }
     void start_sync() const override {}
     Result<void> sync() const override {
@@ -165,6 +185,7 @@ class MemoryFiles : public FileSystem {
     inodes_.insert(file->inode);
     file->inodes = &inodes_;
     file->modified_ns = ++clock_;
+    if (has_birth_times) file->born_ns = static_cast<std::uint64_t>(clock_);
     return file;
   }
   std::shared_ptr<File>& at(const std::string& path) {

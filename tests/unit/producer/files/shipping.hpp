@@ -37,6 +37,7 @@ class Shipping : public StateStore, public Outlet {
   MemoryFiles files;
   ShipperOptions options;
   std::string state;  // on the disk
+  std::size_t state_bytes_written = 0;
   bool is_disk_full = false;
   std::optional<int> calls_until_kill;
   bool packets_outlive_a_start = true;  // those of a killed shipper may arrive when the next one is at work
@@ -123,6 +124,16 @@ class Shipping : public StateStore, public Outlet {
     call();
     if (is_disk_full) return failure(std::errc::no_space_on_device, "no space left on device");
     state = text;
+    state_bytes_written += text.size();
+    call();
+    return {};
+  }
+  Result<void> append(const std::string& text) override {
+    state += text.substr(0, text.size() / 2);
+    call();
+    if (is_disk_full) return failure(std::errc::no_space_on_device, "no space left on device");
+    state += text.substr(text.size() / 2);
+    state_bytes_written += text.size();
     call();
     return {};
   }

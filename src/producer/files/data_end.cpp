@@ -1,0 +1,52 @@
+#include "producer/files/data_end.hpp"
+
+#include <algorithm>
+#include <array>
+#include <cstring>
+#include <string_view>
+
+namespace bellwether::producer::files {
+namespace {
+
+constexpr std::size_t block_bytes = std::size_t{16} * 1024;
+// Repeated searches in one file read about 32 MB of zeros a second at most.
+constexpr std::uint64_t zeros_searched_per_ms = 32'000;
+
+}  // namespace
+
+Result<std::uint64_t> end_of_data(const OpenFile& file, std::uint64_t from, std::uint64_t to) {
+  static constexpr std::array<char, block_bytes> zeros{};
+  std::array<char, block_bytes> block;
+  while (to > from) {
+    const std::size_t bytes = std::min<std::uint64_t>(block_bytes, to - from);
+    to -= bytes;
+    const Result<std::size_t> read = file.read(to, std::as_writable_bytes(std::span(block).first(bytes)));
+    if (!read) return tl::unexpected(read.error());
+    if (std::memcmp(block.data(), zeros.data(), *read) != 0)
+      return to + std::string_view(block.data(), *read).find_last_not_of('\0') + 1;
+  }
+  return from;
+}
+
+Result<void> DataEnd::search(const OpenFile& file, const FileInfo& info, std::uint64_t place, TimePoint now) {
+  const Result<std::uint64_t> end = end_of_data(file, place, info.size);
+  if (!end) return tl::unexpected(end.error());
+  offset_ = *end;
+  searched_ = info;
+  const std::uint64_t zeros = info.size - std::min(info.size, offset_);
+  next_search_ = now + std::chrono::milliseconds(zeros / zeros_searched_per_ms);
+  return {};
+}
+
+Result<void> DataEnd::update(const OpenFile& file, const FileInfo& info, std::uint64_t place, TimePoint now) {
+  if (info.id != searched_.id || info.size != searched_.size || (info != searched_ && now >= next_search_))
+    return search(file, info, place, now);
+  while (true) {
+    const Result<std::uint64_t> end = end_of_data(file, offset_, std::min(info.size, offset_ + block_bytes));
+    if (!end) return tl::unexpected(end.error());
+    if (*end == offset_) return {};
+    offset_ = *end;
+  }
+}
+
+}  // namespace bellwether::producer::files

@@ -1,0 +1,38 @@
+#include "producer/files/former_files.hpp"
+
+namespace bellwether::producer::files {
+
+void FormerFiles::add(FileRecord record) {
+  const std::uint32_t key = record.key;
+  erase(key);
+  if (may_return(record)) inodes_.emplace(record.id.inode, key);
+  by_key_[key] = records_.insert(records_.end(), std::move(record));
+  changes_.insert(key);
+}
+
+void FormerFiles::erase(std::uint32_t key) {
+  const auto found = by_key_.find(key);
+  if (found == by_key_.end()) return;
+  inodes_.erase({found->second->id.inode, key});
+  records_.erase(found->second);
+  by_key_.erase(found);
+  changes_.insert(key);
+}
+
+void FormerFiles::trim(std::size_t records_max) {
+  while (records_.size() > records_max) erase(records_.front().key);
+}
+
+const FileRecord* FormerFiles::find(std::uint32_t key) const {
+  const auto found = by_key_.find(key);
+  return found == by_key_.end() ? nullptr : &*found->second;
+}
+
+std::vector<const FileRecord*> FormerFiles::with_inode(std::uint64_t inode) const {
+  std::vector<const FileRecord*> found;
+  for (auto each = inodes_.lower_bound({inode, 0}); each != inodes_.end() && each->first == inode; ++each)
+    found.push_back(find(each->second));
+  return found;
+}
+
+}  // namespace bellwether::producer::files

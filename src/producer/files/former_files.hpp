@@ -1,0 +1,47 @@
+// producer/files/former_files.hpp: remembers the files that have disappeared. A missing file may be on a volume
+// that is mounted late, and must then resume at its position. A deleted file may come back as a copy, for
+// example from gunzip, and is then recognized by its fingerprints.
+// Bounds:  the caller sets a limit with trim().
+// Threads: one.
+#pragma once
+
+#include <cstdint>
+#include <list>
+#include <map>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "producer/files/state.hpp"
+
+namespace bellwether::producer::files {
+
+// The record of a file that is known to be deleted has no id.
+inline bool may_return(const FileRecord& record) { return record.id != FileId(); }
+
+class FormerFiles {
+ public:
+  // Replaces a record with the same key.
+  void add(FileRecord record);
+  void erase(std::uint32_t key);
+  // Drops the oldest records above the limit.
+  void trim(std::size_t records_max);
+
+  // The oldest record comes first.
+  const std::list<FileRecord>& records() const { return records_; }
+  const FileRecord* find(std::uint32_t key) const;
+  // Returns the files that may return with this inode number.
+  std::vector<const FileRecord*> with_inode(std::uint64_t inode) const;
+
+  // Returns the keys that were added or erased since the previous call, so that a save need not compare records.
+  std::set<std::uint32_t> take_changes() { return std::exchange(changes_, {}); }
+
+ private:
+  std::list<FileRecord> records_;
+  std::map<std::uint32_t, std::list<FileRecord>::iterator> by_key_;
+  // Each pair has an inode number and a key.
+  std::set<std::pair<std::uint64_t, std::uint32_t>> inodes_;
+  std::set<std::uint32_t> changes_;
+};
+
+}  // namespace bellwether::producer::files
