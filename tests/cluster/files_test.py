@@ -251,6 +251,24 @@ class ProducerOfFiles(SharedClusterTest):
         self.assertEqual(0, done.returncode, done.stderr)
         self.assertCountEqual(lines, self.stored())
 
+    def test_appends_to_a_large_state_and_leaves_it_in_the_older_format(self):
+        lines = [b"%d" % number for number in range(50)]
+        logs = [self.file(f"{line.decode()}.log", line + b"\n") for line in lines]
+        state = self.directory / "state"
+        producer = Shipping(self, self.directory / "*.log")
+        for end in (producer.kill, producer.stop):
+            producer.start()
+            self.addCleanup(producer.kill)
+            for _ in range(3):
+                lines.append(b"%d" % len(lines))
+                with open(logs[0], "ab") as file:
+                    file.write(lines[-1] + b"\n")
+                until(lambda: lines[-1] in self.stored(), "the new line is shipped")
+            self.assertIn("\nupdate ", state.read_text())
+            end()
+        self.assertCountEqual(lines, self.stored())
+        self.assertTrue(state.read_text().startswith("bellwether-producer state 1\n"))
+
     def test_is_refused_beside_another_one_with_the_same_state(self):
         log = self.file("a.log")
         first = Shipping(self, log)
