@@ -162,7 +162,7 @@ void Catalogue::locate_ignored(Followed& each, const Seen& seen) {
   has_changed_ = has_changed_ || each.is_gone;
 }
 
-// Logs can share a header, so a file that might be another log is judged again when it grows. A file that was
+// Two logs can share a header, so a file that might be another log is judged again when it grows. A file that was
 // ignored by an older release, or under a narrower pattern, stays ignored at its present size.
 bool Catalogue::has_outgrown_verdict(Followed& ignored, const OpenFile& file, const Seen& seen) {
   Log& log = logs_.at(ignored.record.log);
@@ -312,6 +312,7 @@ void Catalogue::tidy_up(Followed& each) {
   const bool is_seen = seen_.contains(each.record.id);
   const bool is_done = !each.has_more() && each.is_complete(now_);
   if (each.file) {
+    if (!is_seen && !each.has_more()) note_deletion(each);
     // When descriptors are short, a log without news leaves its descriptor to a busy one.
     const bool is_idle = is_seen && each.written() == each.record.content.place &&
                          now_ - each.unchanged_since >= complete_after;
@@ -331,6 +332,15 @@ void Catalogue::tidy_up(Followed& each) {
     has_neighbours ? say_lost(each, "was removed", "lost, unless the file returns")
                    : say_lost(each, "was removed or is not mounted", "shipped only if the file returns");
   }
+}
+
+// A rotation with compression deletes the file before a look has seen its new name. If the record kept the log's
+// name, the next start would hold up the new file to look for this one, and then report a loss.
+void Catalogue::note_deletion(Followed& each) {
+  FileRecord& record = each.record;
+  if (record.path != record.log || !logs_.at(record.log).listing.current || !each.file->is_deleted()) return;
+  record.path += " (deleted)";
+  has_changed_ = true;
 }
 
 void Catalogue::retire(Followed& each, Fate fate) {

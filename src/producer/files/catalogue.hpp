@@ -50,7 +50,7 @@ class Catalogue {
   // Returns true if a later look may find that a file has lines to ship.
   bool has_undecided() const;
 
-  Logs& logs() { return logs_; }
+  FollowedLogs& logs() { return logs_; }
   FormerFiles& former() { return former_; }
   const FileReports& reports() const { return reports_; }
   Followed* find(std::uint32_t key);
@@ -108,6 +108,7 @@ class Catalogue {
   static void insert_by_age(Log& log, std::unique_ptr<Followed> file);
   static void put_current_last(Log& log);
   void tidy_up(Followed& each);
+  void note_deletion(Followed& each);
   enum class Fate { missing, deleted };
   void retire(Followed& each, Fate fate);
   void say_lost(const Followed& each, const std::string& what_happened, const std::string& outcome = "lost");
@@ -119,7 +120,7 @@ class Catalogue {
   Say say_;
   FileReports reports_;
   Lister lister_;
-  Logs logs_;
+  FollowedLogs logs_;
   FormerFiles former_;
   std::size_t former_files_max_ = 0;
   std::vector<FileRecord> asleep_;  // of logs that no pattern names at present

@@ -21,7 +21,7 @@ class Candidate {
            fingerprint_of(std::as_bytes(std::span(beginning_).first(head.bytes))) == head;
   }
 
-  // Logs can share a header, so a longer file continues a known one only if that fills the head's fingerprint.
+  // Two logs can share a header, so a longer file continues a known one only if that fills the head's fingerprint.
   void compare(const FileRecord& record, bool can_be_read, Likeness& likeness) const {
     const Content& content = record.content;
     if (likeness.kind == Likeness::Kind::copy || !has_head(content.head)) return;

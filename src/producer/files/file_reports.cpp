@@ -16,7 +16,7 @@ void FileReports::on_problem(const std::string& path, const std::string& problem
   if (std::exchange(problems_[path], problem) != problem) say_(path + " " + problem);
 }
 
-bool FileReports::forget_vanished(const Logs& logs) {
+bool FileReports::forget_vanished(const FollowedLogs& logs) {
   if (problems_.empty()) return false;
   std::set<std::string_view> paths;
   for (const auto& [path, log] : logs) {

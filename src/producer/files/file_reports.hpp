@@ -29,7 +29,7 @@ class FileReports {
   // Reports a problem with a file once. An empty text means that the problem is over.
   void on_problem(const std::string& path, const std::string& problem);
   // Forgets the problems of paths that no log has any more. Returns true if there were any.
-  bool forget_vanished(const Logs& logs);
+  bool forget_vanished(const FollowedLogs& logs);
   std::size_t problems() const { return problems_.size(); }
 
   // Takes all files that are skipped at present, and reports each file once under whatever name. The report

@@ -77,6 +77,6 @@ struct Log {
 };
 
 // The keys are the paths of the logs.
-using Logs = std::map<std::string, Log>;
+using FollowedLogs = std::map<std::string, Log>;
 
 }  // namespace bellwether::producer::files

@@ -51,7 +51,7 @@ bool is_link_to_rotation(const std::string& path, const Log& log) {
          std::ranges::count(names_before_rotation(split(log.resolved).second), split(path).second) > 0;
 }
 
-std::vector<std::string> Lister::find_new_logs(const Logs& logs) {
+std::vector<std::string> Lister::find_new_logs(const FollowedLogs& logs) {
   std::set<std::string> found;
   left_out_.clear();
   for (const std::string& pattern : patterns_) {
@@ -83,7 +83,7 @@ void Lister::say_unmatched(const std::string& pattern) {
        (has_braces ? "; braces are not expanded, so give each alternative a --file of its own" : ""));
 }
 
-std::vector<Skipped> Lister::unlisted(const Logs& logs) {
+std::vector<Skipped> Lister::unlisted(const FollowedLogs& logs) {
   std::vector<Skipped> skipped;
   const auto is_log = [&](const std::string& path) { return logs.contains(path); };
   for (const std::string& path : left_out_) {
@@ -98,7 +98,7 @@ std::vector<Skipped> Lister::unlisted(const Logs& logs) {
 }
 
 // Names change while they are read, so what they say counts when a second look at them finds the same.
-void Lister::list_all(Logs& logs) {
+void Lister::list_all(FollowedLogs& logs) {
   for (int listings = 0; listings < listings_max; ++listings) {
     bool has_changed = false;
     rotated_names_.clear();

@@ -25,11 +25,11 @@ class Lister {
       : files_(files), patterns_(std::move(patterns)), reports_(reports), say_(std::move(say)) {}
 
   // Returns the matching paths that are no logs yet, without compressed files and rotations of other logs.
-  std::vector<std::string> find_new_logs(const Logs& logs);
+  std::vector<std::string> find_new_logs(const FollowedLogs& logs);
   // Returns the files that the last search for logs has left out, and that no log lists.
-  std::vector<Skipped> unlisted(const Logs& logs);
+  std::vector<Skipped> unlisted(const FollowedLogs& logs);
 
-  void list_all(Logs& logs);
+  void list_all(FollowedLogs& logs);
   Listing list(const std::string& path, Log& log);
   // Adds the file to which a link has led, if that file is still there.
   void list_former_target(const FileRecord& record, const Log& log, Listing& listing);

@@ -82,6 +82,20 @@ TEST_F(LogFolder, ARotationThatIsDecompressedSlowlyIsNotShippedAgain) {
   EXPECT_EQ(shipping.log.size(), 201U);
 }
 
+// The next start looked for the compressed file for five seconds, and missed the rotations in that time.
+TEST_F(LogFolder, AFileThatWasShippedAndCompressedHoldsUpNoStart) {
+  write(app, "one\n");
+  files.remove(app);
+  files.append(app, "two\n");
+  turns(3);
+  shipping.kill();
+  files.append(app, "three\n");
+  turns(3);
+  EXPECT_THAT(shipping.log, ElementsAre("one", "two", "three"));
+  ship();
+  EXPECT_THAT(shipping.said, IsEmpty());
+}
+
 TEST_F(LogFolder, ACopyIsNotShippedWheneverTheTruncationComes) {
   for (int calls = 1; calls < 60; ++calls) {
     Shipping run;
