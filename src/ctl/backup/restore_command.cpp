@@ -55,8 +55,7 @@ std::string warning_about_locks(const state::Sessions& sessions) {
 std::string warning_about_services(const state::Store& store) {
   if (store.keys().summary_of_range(keys_with_prefix(std::string(service_id_prefix))).keys == 0) return "";
   return "register all services again: they belong to the former members, and those without an Address are "
-         "deregistered "
-         "as soon as the node starts\n";
+         "deregistered as soon as the node starts\n";
 }
 
 std::string how_to_start(const Options& options, const backup::Contents& contents,
