@@ -5,7 +5,6 @@ the refresh after four minutes are in tests/unit/bucket/role_test.cpp.
 """
 import contextlib
 import http.client
-import importlib.util
 import json
 import os
 import re
@@ -20,6 +19,7 @@ import s3_server
 from archive_test import values
 from backup_test import BackupTest
 from case import thorough
+from client_drivers import PIP, installed
 from company_network import IP, server_tls
 from harness import network
 from harness.cluster import Node
@@ -212,19 +212,20 @@ class BucketRole(RoleTest):
         self.assertEqual(1, proxy.requests)
 
 
-# The variable can name the Python of a virtual environment.
-BOTOCORE_PYTHON = os.environ.get("BELLWETHER_BOTOCORE_PYTHON") or (importlib.util.find_spec("botocore")
-                                                                   and sys.executable)
-
-
-@unittest.skipUnless(BOTOCORE_PYTHON, "botocore is not installed (Debian: python3-botocore)")
+@thorough("it downloads botocore, because Debian's release ignores the endpoint variables")
 class RoleMocks(RoleTest):
+    def setUp(self) -> None:
+        # Nothing can be downloaded from within the namespace.
+        self.botocore = installed("botocore==1.45.11", *PIP)
+        super().setUp()
+
     def test_botocore_accepts_them(self) -> None:
         program = ("import botocore.session, sys; s3 = botocore.session.Session().create_client('s3', 'us-east-1');"
                    "s3.put_object(Bucket='acme', Key=sys.argv[1], Body=b'x')")
         for number, source in enumerate(self.sources):
-            variables = {"HOME": str(self.cluster.directory), "AWS_CA_BUNDLE": os.environ["SSL_CERT_FILE"]}
-            subprocess.run([str(BOTOCORE_PYTHON), "-c", program, str(number)], check=True, timeout=60,
+            variables = {"HOME": str(self.cluster.directory), "AWS_CA_BUNDLE": os.environ["SSL_CERT_FILE"],
+                         "PYTHONPATH": str(self.botocore)}
+            subprocess.run([sys.executable, "-c", program, str(number)], check=True, timeout=60,
                            env=os.environ | variables | source.variables())
         self.assertEqual([1] * 3, [source.fetches for source in self.sources])
         self.assertEqual(dict.fromkeys("012", b"x"), self.bucket.objects)
