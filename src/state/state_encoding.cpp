@@ -26,7 +26,6 @@ constexpr std::uint32_t transaction_details_flag = 256;
 constexpr std::uint32_t deletion_map_flag = 512;
 constexpr std::uint32_t login_revocations_flag = 1024;
 constexpr std::uint32_t offset_skips_flag = 2048;
-constexpr std::uint32_t jobs_flag = 4096;
 constexpr std::uint8_t votes_flag = 1;
 constexpr std::uint8_t stays_learner_flag = 2;
 
@@ -170,7 +169,7 @@ void Tables::encode_front(FieldWriter& out) const {
           (has_transaction_details() ? transaction_details_flag : 0) |
           (has_deletion_map() ? deletion_map_flag : 0) |
           (level_ >= login_revocations_level ? login_revocations_flag : 0) |
-          (level_ >= offset_skips_level ? offset_skips_flag : 0) | (level_ >= jobs_level ? jobs_flag : 0));
+          (level_ >= offset_skips_level ? offset_skips_flag : 0));
   out.put(applied_);
   out.put(next_offset());
   out.put(epoch_);
@@ -201,7 +200,7 @@ bool Tables::decode(FieldReader& in) {
   const auto flags = in.take<std::uint32_t>();
   if ((flags & ~(recovered_flag | keys_flag | store_flag | owners_flag | logs_flag | configs_flag |
                  retention_flag | transactions_flag | transaction_details_flag | deletion_map_flag |
-                 login_revocations_flag | offset_skips_flag | jobs_flag)) != 0)
+                 login_revocations_flag | offset_skips_flag)) != 0)
     return false;
   applied_ = in.take<std::uint64_t>();
   logs_.decode_messages(in.take<std::uint64_t>());
@@ -235,13 +234,12 @@ bool Tables::decode(FieldReader& in) {
   const bool with_map = (flags & deletion_map_flag) != 0;
   const bool with_logins = (flags & login_revocations_flag) != 0;
   const bool with_skips = (flags & offset_skips_flag) != 0;
-  const bool with_jobs = (flags & jobs_flag) != 0;
-  if ((flags & store_flag) == 0) return !with_logs && !with_map && !with_logins && !with_skips && !with_jobs;
+  if ((flags & store_flag) == 0) return !with_logs && !with_map && !with_logins && !with_skips;
   level_ = in.take<std::uint32_t>();
   return has_store() && has_logs() == with_logs && has_configs() == with_configs &&
          has_retention() == with_retention && has_transaction_details() == with_details &&
          has_deletion_map() == with_map && (level_ >= login_revocations_level) == with_logins &&
-         (level_ >= offset_skips_level) == with_skips && (level_ >= jobs_level) == with_jobs;
+         (level_ >= offset_skips_level) == with_skips;
 }
 
 bool State::decode(FieldReader& in) {
@@ -319,7 +317,6 @@ std::uint32_t level_in(std::span<const std::byte> encoded) {
   FieldReader in(encoded);
   in.take<std::uint32_t>();  // version
   const auto flags = in.take<std::uint32_t>();
-  if ((flags & jobs_flag) != 0) return jobs_level;
   if ((flags & offset_skips_flag) != 0) return offset_skips_level;
   if ((flags & login_revocations_flag) != 0) return login_revocations_level;
   if ((flags & deletion_map_flag) != 0) return deletion_map_level;

@@ -171,6 +171,21 @@ TEST_F(StateEncodingTest, WhateverIsReadIsWrittenTheSameWay) {
   }
 }
 
+// A node of level 9 replays a log of level 10 and writes checkpoints of it, which must open after the next upgrade.
+TEST_F(StateEncodingTest, TheLevelOfJobsChangesOnlyTheNumberOfTheLevel) {
+  const auto encoded_at = [&](std::uint32_t level) {
+    State state = sample();
+    apply(state, RaiseLevel{level});
+    return encode(state);
+  };
+  std::string older = encoded_at(jobs_level - 1);
+  const auto level = std::ranges::mismatch(older, encoded_at(jobs_level)).in1;
+  ASSERT_NE(level, older.end());
+  *level += 1;
+  EXPECT_EQ(older, encoded_at(jobs_level));
+  EXPECT_EQ(decode_state(bytes_of(older)).value().level(), jobs_level);
+}
+
 TEST_F(StateEncodingTest, AnotherVersionIsRefused) {
   std::string changed = encode(sample());
   changed[0] = 2;
