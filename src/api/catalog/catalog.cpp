@@ -261,6 +261,19 @@ Origin stored_origin(const state::Store& store, const Place& place) {
   return record == nullptr ? Origin::none : Origin{record->flags};
 }
 
+bool had_other_endpoint(const state::Store& store, NodeId member, const Place& place) {
+  const std::string key = joined({service_id_word, place.id, text_of(member)});
+  const KeyRecordPtr* former = store.keys().find(key);
+  const KeyRecord* present = store.keys().present(joined({service_id_word, place.id, text_of(place.member)}));
+  if (former == nullptr || !(*former)->is_deleted() || present == nullptr) return false;
+  std::uint64_t endpoint = 0;
+  store.history().visit_after((*former)->modified - 1, [&](const state::Event& event) {
+    if (event.after->key == key && event.before) endpoint = event.before->flags;
+    return event.after->key != key && event.revision() == (*former)->modified;
+  });
+  return endpoint != 0 && endpoint != present->flags;
+}
+
 std::string key_of_leaving(NodeId member, std::string_view id) {
   return joined({left_word, id, text_of(member)});
 }
@@ -301,7 +314,10 @@ std::map<std::string, Record> records_of(const Instance& instance) {
   records[key_of(instance.place())] = {encoded(service), no_session,
                                        static_cast<std::uint64_t>(instance.origin)};
   if (!is_external(instance.member)) {
-    records[joined({service_id_word, service.id, member})] = {service.name};
+    const std::uint64_t endpoint = instance.origin == Origin::none
+                                       ? 0
+                                       : checksum_of(service.address + ' ' + std::to_string(service.port));
+    records[joined({service_id_word, service.id, member})] = {service.name, no_session, endpoint};
   } else if (!service.name.empty()) {
     records[joined({external_service_word, member, service.id})] = {service.name};
   } else {

@@ -5,7 +5,7 @@
 //   key                                              value
 //   \0 service \0 NAME \0 MEMBER \0 ID               the service with the definitions of its checks; its Origin as the flags
 //   \0 service \0 NAME \0 MEMBER \0 ID \0 CHECK      the last finding of that check
-//   \0 service-id \0 ID \0 MEMBER                    NAME
+//   \0 service-id \0 ID \0 MEMBER                    NAME; with an Origin, a hash of the address and port as the flags
 //   \0 check-id \0 CHECK \0 MEMBER                   NAME \0 ID
 //   \0 service \0 \0 MEMBER                          none: the leader has marked the member as failed
 //   \0 spelling \0 name \0 NAME \0 MEMBER \0 ID      none: this instance's name has capital letters
@@ -121,6 +121,8 @@ bool has_service(const state::Store& store, NodeId member, std::string_view id);
 bool had_service(const state::Store& store, NodeId member, std::string_view id);
 // Returns Origin::none if there is no such instance. The instance is not decoded.
 Origin stored_origin(const state::Store& store, const Place& place);
+// Returns true if the member's former instance with this id is known to have had another address or port.
+bool had_other_endpoint(const state::Store& store, NodeId member, const Place& place);
 std::string key_of_leaving(NodeId member, std::string_view id);
 KeyRange range_of_leavings(std::string_view id);
 

@@ -6,6 +6,7 @@
 
 #include "base/ascii.hpp"
 #include "base/checksum.hpp"
+#include "base/parse_integer.hpp"
 
 namespace bellwether::catalog {
 namespace {
@@ -23,6 +24,13 @@ Origin origin_at(NodeId member, std::string_view client, const Members& members)
 // Containers on different hosts often share an address, and the name is the default of the id.
 bool identifies_its_program(const Service& service) {
   return service.id != service.name && !names_no_other_machine(service.address);
+}
+
+// Docker numbers the bridges of every host from 172.17 on, and Podman uses 10.88. Such an address names no machine.
+bool is_on_container_bridge(std::string_view ip) {
+  if (!ip.starts_with("172.")) return ip.starts_with("10.88.");
+  const auto network = parse_integer<unsigned>(ip.substr(4, ip.find('.', 4) - 4)).value_or(0);
+  return network >= 17 && network <= 30;
 }
 
 // Older releases store the client's address only in the checks.
@@ -46,7 +54,8 @@ Origin origin_of(std::string_view client, const Members& members) {
 }
 
 Origin origin_of(const Service& service, std::string_view client, const Members& members) {
-  return identifies_its_program(service) ? origin_of(client, members) : Origin::none;
+  const bool is_local_container = client == service.address && is_on_container_bridge(client);
+  return identifies_its_program(service) && !is_local_container ? origin_of(client, members) : Origin::none;
 }
 
 bool replaces(const Instance& next, const Instance& known, const Members& members) {

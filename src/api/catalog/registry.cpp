@@ -78,11 +78,13 @@ bool may_mean(const state::Store& store, const Place& other, NodeId self, Origin
          store.keys().present(key_of_leaving(self, other.id)) == nullptr;
 }
 
-// Returns the place at this member, or else the only one in the cluster.
+// Returns the place at this member, or else the only one in the cluster, or the only one from this origin.
 std::vector<Place> chosen(const state::Store& store, std::vector<Place> places, NodeId self, Origin origin,
                           bool is_forced) {
   const auto here = std::ranges::find(places, self, &Place::member);
   if (here != places.end()) return {*here};
+  if (places.size() > 1 && origin != Origin::none && !is_forced)
+    std::erase_if(places, [&](const Place& place) { return stored_origin(store, place) != origin; });
   if (places.size() != 1 || (!is_forced && !may_mean(store, places.front(), self, origin))) places.clear();
   return places;
 }
@@ -257,7 +259,12 @@ void Registry::add(Service service, std::vector<NewCheck> checks, bool replaces_
 
 void Registry::remove(std::string service_id, bool is_forced, std::string_view client, const GrantPtr& grant,
                       Done done) {
-  change({grant, place_of_service(std::move(service_id), client, is_forced), plan_to_remove},
+  // Behind NAT, another host may have the same origin and id. A repeated request must not remove its instance.
+  auto plan = [is_forced, self = self()](const state::Store& store, std::vector<Instance> found) {
+    if (!is_forced && !found.empty() && had_other_endpoint(store, self, found.front().place())) found.clear();
+    return plan_to_remove(store, std::move(found));
+  };
+  change({grant, place_of_service(std::move(service_id), client, is_forced), std::move(plan)},
          std::move(done));
 }
 
@@ -368,12 +375,17 @@ void Registry::report(const std::string& check_id, Finding finding, std::string_
     if (!seen) return done(tl::unexpected(seen.error()));
     if (!*seen) return done(false);
     const Reported& known = **seen;
+    // A full store refuses the writes that restore the whole TTL. The shortened session (SV10) then keeps the status.
+    if (!known.has_fitting_session && known.state.session != no_session &&
+        known.state.finding.health == finding.health)
+      service_.store()->renew(known.state.session, own_work, [](const auto&) {});
     auto write = [this, known, finding, done](const auto& session) {
       if (!session) return done(tl::unexpected(session.error()));
       if (*session == known.state.session && !is_news(known.state.finding, finding)) {
-        unwritten_outputs_.note(known.state, finding.output);
+        unwritten_outputs_.note(known.place.member, known.check->id, known.state.finding, finding.output);
         return done(true);
       }
+      unwritten_outputs_.forget(known.place.member, known.check->id);
       write_state(known.place, known.check, {.finding = finding, .session = *session}, done);
     };
     keep_session(known.has_fitting_session ? known.state.session : no_session, known.check->every_ms,

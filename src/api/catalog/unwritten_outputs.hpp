@@ -4,8 +4,10 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <utility>
 
 #include "api/catalog/catalog.hpp"
@@ -18,39 +20,44 @@ class UnwrittenOutputs {
   // Beyond this number a note takes the place of another one, whose check shows the output in the store again.
   static constexpr std::size_t notes_max = 4'096;
 
-  void note(const CheckState& stored, std::string output) {
-    notes_.erase(stored.session);
-    if (output == stored.finding.output) return;
-    if (notes_.size() == notes_max) notes_.erase(first_session());
-    notes_.put(std::make_shared<const Note>(Note{stored.session, stored.modified, std::move(output)}));
+  void note(NodeId member, const std::string& check_id, const Finding& stored, std::string output) {
+    forget(member, check_id);
+    if (output == stored.output) return;
+    if (notes_.size() == notes_max) {
+      const Order::Item first = first_note();
+      notes_.erase(Order::key_of(first));
+    }
+    notes_.put(std::make_shared<const Note>(Note{member, check_id, stored.time_ms, std::move(output)}));
   }
-  // Puts in the newer output, unless the check's record has changed since.
-  void apply(CheckState& stored) const {
-    const auto* note = notes_.find(stored.session);
-    if (note != nullptr && (*note)->modified == stored.modified) stored.finding.output = (*note)->output;
+  void forget(NodeId member, const std::string& check_id) { notes_.erase({member, check_id}); }
+  // Puts in the newer output, unless another report has been written since. A handover (SV10) writes none.
+  void apply(NodeId member, const std::string& check_id, Finding& stored) const {
+    const auto* note = notes_.find({member, check_id});
+    if (note != nullptr && (*note)->written_ms == stored.time_ms) stored.output = (*note)->output;
   }
 
  private:
   struct Note {
-    SessionId session;
-    Revision modified = 0;
+    NodeId member;
+    std::string check_id;
+    std::uint64_t written_ms = 0;
     std::string output;
   };
   struct Order {
     using Item = std::shared_ptr<const Note>;
-    using Key = SessionId;
+    using Key = std::pair<NodeId, std::string_view>;
     struct Summary {};
-    static Key key_of(const Item& note) { return note->session; }
+    static Key key_of(const Item& note) { return {note->member, note->check_id}; }
     static Summary summary_of(const Item&) { return {}; }
     static Summary join(const Summary&, const Summary&) { return {}; }
   };
 
-  SessionId first_session() const {
-    SessionId first;
+  Order::Item first_note() const {
+    Order::Item first;
     notes_.visit(
         {}, [](const auto&) { return true; },
         [&](const auto& note) {
-          first = note->session;
+          first = note;
           return false;
         });
     return first;

@@ -325,8 +325,11 @@ bool Sight::shows(NodeId node) const {
 
 bool Sight::take(const std::function<bool(const Instance&)>& visit) {
   const auto show = [&](Instance& instance) {
-    for (catalog::CheckState& state : instance.states)
-      with_output ? unwritten.apply(state) : state.finding.output.clear();
+    for (std::size_t i = 0; i < instance.states.size(); ++i) {
+      catalog::Finding& finding = instance.states[i].finding;
+      with_output ? unwritten.apply(instance.member, instance.service.checks[i].id, finding)
+                  : finding.output.clear();
+    }
     return !shows(instance.member) || visit(instance);
   };
   return std::ranges::any_of(rest, [&](KeyRange& range) {

@@ -22,6 +22,8 @@ class FakeStore : public StoreService {
   }
   void run(const command::Command& command, OnOutcome done) {
     if (error) return done(tl::unexpected(*error));
+    if (is_full && command::may_grow(command))
+      return done(tl::unexpected(ErrorAnswer{.code = ErrorCode::store_full}));
     std::string bytes;
     command::write(bytes, command);
     const CommandGroup group{.count = 1, .bytes = static_cast<std::uint32_t>(bytes.size())};
@@ -78,6 +80,7 @@ class FakeStore : public StoreService {
   std::optional<state::Store> overtaken;
   Revision told = 1;
   bool ends = false;
+  bool is_full = false;
   std::optional<NodeId> outdated;
   std::optional<ErrorAnswer> error;
   std::optional<Freshness> asked;

@@ -73,10 +73,12 @@ TEST_F(BalancerTest, InstancesThatMayBelongToDifferentHostsStayApart) {
   expect_two(R"("ID":"loopback","Address":"localhost")", "10.0.0.9", "10.0.0.9");
   expect_two(R"("ID":"local-client","Address":"172.17.0.2")", "127.0.0.1", "127.0.0.1");
   expect_two(R"("ID":"two-clients","Address":"172.17.0.2")", "10.0.0.8", "10.0.0.9");
+  expect_two(R"("ID":"docker","Address":"172.17.0.2")", "172.17.0.2", "172.17.0.2");
+  expect_two(R"("ID":"podman","Address":"10.88.0.2")", "10.88.0.2", "10.88.0.2");
   for (const std::size_t learner : {0U, 1U}) {
     node.change_status = [learner](StatusAnswer& status) { status.members[learner].learner = true; };
     expect_two(R"("Address":"172.17.0.2","Check":{"TTL":"9s"},"ID":")" + std::to_string(learner) + "\"",
-               "172.17.0.2", "172.17.0.2");
+               "10.0.0.9", "10.0.0.9");
   }
 }
 
@@ -85,6 +87,23 @@ TEST_F(BalancerTest, ARetriedDeregistrationLeavesAnotherInstanceOfTheSameClientA
   register_at(2, R"("ID":"web-1","Address":"10.0.0.51","Port":80)");
   for (int attempt = 0; attempt < 2; ++attempt) put_at(1, "service/deregister/web-1");
   EXPECT_EQ(instances(), 1U);
+}
+
+TEST_F(BalancerTest, ARepeatedDeregistrationLeavesALaterInstanceAtAnotherAddressAlone) {
+  register_at(1, plain);
+  put_at(1, "service/deregister/web-1");
+  register_at(2, R"("ID":"web-1","Address":"10.0.0.51","Port":80)");
+  put_at(1, "service/deregister/web-1");
+  EXPECT_EQ(instances(), 1U);
+}
+
+TEST_F(BalancerTest, AMovedInstanceIsFoundBesideThatOfAnotherClient) {
+  register_at(1, checked);
+  register_at(2, checked);
+  client = "10.0.0.8";
+  register_at(3, checked);
+  client = "10.0.0.9";
+  EXPECT_EQ(put_at(1, "check/pass/service:web-1"), 200);
 }
 
 }  // namespace

@@ -111,6 +111,24 @@ TEST_F(SilentChecksTest, AReportThatRenewsTheReplacedSessionStillCounts) {
   EXPECT_GE(seconds_until_critical(), 125U);
 }
 
+TEST_F(SilentChecksTest, AReportThatAFullStoreRefusesKeepsTheCheckPassing) {
+  add(40);
+  pass(24);
+  node.keys.is_full = true;
+  for (int round = 0; round < 5; ++round) {
+    EXPECT_EQ(put("/v1/agent/check/pass/service:job", "").status, 507);
+    pass(27);
+    ASSERT_EQ(stored().finding.health, catalog::Health::passing);
+  }
+}
+
+TEST_F(SilentChecksTest, AHandoverKeepsTheLatestOutput) {
+  add(100);
+  put("/v1/agent/check/pass/service:job?note=finished", "");
+  pass(90);
+  EXPECT_THAT(get("/v1/agent/checks").body, testing::HasSubstr("finished"));
+}
+
 TEST_F(SilentChecksTest, SessionsOfClientsAreLeftAlone) {
   const std::string id = nlohmann::json::parse(put("/v1/session/create", R"({"TTL":"100s"})").body).at("ID");
   put("/v1/kv/lock?acquire=" + id, "");
