@@ -244,6 +244,8 @@ void Catalogue::find_copy(Log& log, Followed& displaced) {
   has_changed_ = true;
   const Seen* longest = nullptr;
   for (const Seen& seen : log.listing.rotated) {
+    // A rotation that was edited in place is no copy of itself.
+    if (seen.info.id == displaced.record.id && !displaced.is_current) continue;
     if (followed_ids_.contains(seen.info.id) || !is_copy_of(files_, displaced, seen, log)) continue;
     if (!is_known(seen.info.id)) add_file(displaced.record.log, log, seen, 0, displaced.record.key);
     if (longest == nullptr || seen.info.size > longest->info.size) longest = &seen;
@@ -420,8 +422,9 @@ void Catalogue::report_skipped(bool is_last) {
     const auto is_shipped = [&](const FileRecord* former) {
       return former->id == file.id && !former->is_ignored;
     };
-    return !is_compressed(file.path) && (followed_ids_.contains(file.id) ||
-                                         std::ranges::any_of(former_.with_inode(file.id.inode), is_shipped));
+    if (is_compressed(file.path)) return !options_.reports_archives;
+    return followed_ids_.contains(file.id) ||
+           std::ranges::any_of(former_.with_inode(file.id.inode), is_shipped);
   });
   for (const auto& [path, log] : logs_) {
     for (const auto& each : log.files) {

@@ -34,6 +34,8 @@ class Catalogue {
   struct Options {
     std::vector<std::string> patterns;  // absolute
     bool from_end = false;              // what is there when a pattern is new begins at its end
+    // If this is false, a matching file that is compressed is skipped in silence.
+    bool reports_archives = true;
     // So many files stay open. A few more are open for a moment.
     std::size_t open_files_max = SIZE_MAX;
     // So many files that have disappeared are remembered, in addition to the most that were followed at once.
@@ -97,6 +99,8 @@ class Catalogue {
   void welcome(const std::string& path, Log& log);
   void note_target(const Log& log, Followed& current);
   void welcome_rotated(const std::string& path, Log& log, const Followed* unmoved);
+  bool replaces_rotation(const Log& log, const Seen& seen) const;
+  bool leave_to_other_log(const Seen& seen);
   void welcome_at_first_look(const std::string& path, Log& log, const Seen& seen,
                              const std::string& own_path);
   std::string path_as_other_log(const std::string& path, const Log& log, const Seen& seen);

@@ -76,7 +76,8 @@ void Catalogue::welcome(const std::string& path, Log& log) {
   const auto in_place = std::ranges::find_if(
       log.files, [&](const auto& each) { return each->is_current && !each->is_gone && is_here(each); });
   const Followed* unmoved = in_place == log.files.end() ? nullptr : in_place->get();
-  if (current && !is_known(current->info.id)) {
+  if (current && !is_known(current->info.id) &&
+      (log.is_named || !log.was_looked_at || !leave_to_other_log(*current))) {
     const bool begins_at_end =
         options_.from_end && !is_named_by({known_patterns_.begin(), known_patterns_.end()}, path);
     add_file(path, log, *current, begins_at_end ? at_end : 0);
@@ -134,6 +135,27 @@ void Catalogue::welcome_rotated(const std::string& path, Log& log, const Followe
   std::erase_if(log.undecided, [&](const auto& each) { return each.second.judged_in != looks_; });
 }
 
+// An editor, `sed -i` or rsync puts a new file in the place of a rotation. The content then proves nothing.
+bool Catalogue::replaces_rotation(const Log& log, const Seen& seen) const {
+  const auto had_its_name = [&](const FileRecord& record) {
+    return record.path == seen.path && record.origin.empty() && record.id != seen.info.id;
+  };
+  return std::ranges::any_of(log.files, [&](const auto& each) { return had_its_name(each->record); }) ||
+         std::ranges::any_of(former_.records(), had_its_name);
+}
+
+// A log such as app.1.log may get a copy of app.log as its new file. Returns true if the file is such a copy, or
+// is still empty and may become one.
+bool Catalogue::leave_to_other_log(const Seen& seen) {
+  for (const std::string& path : Lister::paths_before_rotation(seen.path)) {
+    const auto other = logs_.find(path);
+    if (other == logs_.end() || !is_beginning_of_log(files_, seen, other->second)) continue;
+    return seen.info.size == 0 ||
+           add_file(path, other->second, seen, seen.info.size, key_of_current(other->second)) != nullptr;
+  }
+  return false;
+}
+
 // At the first look, nothing tells a rotation from another log. So matching files go before the log and into
 // its partition, but a file that might be another log keeps its own name as the origin.
 void Catalogue::welcome_at_first_look(const std::string& path, Log& log, const Seen& seen,
@@ -161,16 +183,19 @@ void Catalogue::judge(const std::string& path, Log& log, const Seen& seen, const
   const std::uint64_t place = likeness->known_bytes;
   if (likeness->kind == Likeness::Kind::copy)
     return (void)add_file(path, log, seen, place, key_of_current(log));
+  const bool is_rewritten = lister_.has_had_archive(seen.path) ||
+                            (!log.undecided.contains(seen.info.id) && replaces_rotation(log, seen));
+  if (place == 0 && is_rewritten) return (void)add_file(path, log, seen, seen.info.size, key_of_current(log));
   Undecided& file = log.undecided[seen.info.id];
   if (std::exchange(file.info, seen.info) != seen.info) file.unchanged_since = now_;
   const bool seems_new =
       likeness->kind == Likeness::Kind::new_lines || now_ - file.unchanged_since >= complete_after;
   if (!std::exchange(file.seemed_new, seems_new) || !seems_new) return (void)(file.judged_in = looks_);
-  // The link is about to move to this file, whose lines must keep the link's origin and partition.
-  if (is_link_to_rotation(path, log)) return (void)add_file(path, log, seen, place);
+  // The file continues one of the log's, or the link is about to move to it. Its lines keep the log's origin and partition.
+  if (place > 0 || is_link_to_rotation(path, log)) return (void)add_file(path, log, seen, place);
   Log& own = add_log(own_path);
   own.listing = lister_.list(own_path, own);
-  add_file(own_path, own, {own_path, seen.info}, place);
+  add_file(own_path, own, {own_path, seen.info}, 0);
   welcome(own_path, own);
 }
 

@@ -10,6 +10,11 @@ bool begins_with(FileSystem& files, const std::string& path, const Content& cont
   return file && fits(**file, content).value_or(false);
 }
 
+// A file from the first start may be a daily log, and the next day's can have the same few lines.
+bool proves_no_copy(const FileRecord& record) {
+  return !record.origin.empty() && record.content.head.bytes < head_bytes_max;
+}
+
 // A file that is compared with many records. Its first bytes rule out most of them without a read.
 class Candidate {
  public:
@@ -96,7 +101,7 @@ Result<Likeness> compare_with_log(FileSystem& files, const Seen& seen, const std
   Likeness likeness;
   for (const auto& each : log.files) {
     const FileRecord& record = each->record;
-    if (each->is_gone || record.is_ignored) continue;
+    if (each->is_gone || record.is_ignored || proves_no_copy(record)) continue;
     const bool may_begin_alike = *end < record.content.head.bytes || candidate.has_head(record.content.head);
     const bool is_beginning = may_begin_alike && (each->file ? fits(*each->file, *whole).value_or(false)
                                                              : begins_with(files, record.path, *whole));
@@ -104,7 +109,7 @@ Result<Likeness> compare_with_log(FileSystem& files, const Seen& seen, const std
     candidate.compare(record, !each->missing_since, likeness);
   }
   for (const FileRecord& record : former.records()) {
-    if (record.log == path) candidate.compare(record, false, likeness);
+    if (record.log == path && !proves_no_copy(record)) candidate.compare(record, false, likeness);
   }
   return likeness;
 }

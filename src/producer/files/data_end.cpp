@@ -12,6 +12,17 @@ constexpr std::size_t block_bytes = std::size_t{16} * 1024;
 // Repeated searches in one file read about 32 MB of zeros a second at most.
 constexpr std::uint64_t zeros_searched_per_ms = 32'000;
 
+// Returns where the hole that ends at `to` begins. A sparse file such as lastlog can have gigabytes of it.
+std::uint64_t start_of_hole(const OpenFile& file, std::uint64_t from, std::uint64_t to) {
+  if (from == to || !file.is_hole(to - 1, to)) return to;
+  std::uint64_t start = to - 1;
+  while (from < start) {
+    const std::uint64_t middle = from + (start - from) / 2;
+    file.is_hole(middle, to) ? start = middle : from = middle + 1;
+  }
+  return start;
+}
+
 }  // namespace
 
 Result<std::uint64_t> end_of_data(const OpenFile& file, std::uint64_t from, std::uint64_t to) {
@@ -24,6 +35,7 @@ Result<std::uint64_t> end_of_data(const OpenFile& file, std::uint64_t from, std:
     if (!read) return tl::unexpected(read.error());
     if (std::memcmp(block.data(), zeros.data(), *read) != 0)
       return to + std::string_view(block.data(), *read).find_last_not_of('\0') + 1;
+    to = start_of_hole(file, from, to);
   }
   return from;
 }

@@ -45,6 +45,7 @@ Result<std::unique_ptr<FileSource>> FileSource::open(const Options& options) {
   ShipperOptions shipping;
   for (const std::string& pattern : options.files) shipping.files.patterns.push_back(absolute(pattern));
   shipping.files.from_end = options.from_end;
+  shipping.files.reports_archives = !options.quiet;
   shipping.lines_max = options.count;
   shipping.has_name = settings::has_login();
   shipping.key = options.key.value_or("");

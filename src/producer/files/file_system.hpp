@@ -43,6 +43,8 @@ class OpenFile {
   virtual bool is_deleted() const = 0;
   // Returns how many bytes it has read; fewer than asked for only at the end of the file.
   virtual Result<std::size_t> read(std::uint64_t offset, std::span<std::byte> into) const = 0;
+  // Returns true if the file system knows that the range is a hole, which reads as zeros.
+  virtual bool is_hole(std::uint64_t from, std::uint64_t to) const = 0;
   // Starts to write the file's cached data to the disk, and does not wait.
   virtual void start_sync() const = 0;
   // Makes the file durable, whoever has written it. Succeeds if the file system does not support syncs.

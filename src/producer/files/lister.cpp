@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <set>
+#include <utility>
 
 #include "producer/files/patterns.hpp"
 #include "producer/files/rotated_names.hpp"
@@ -32,13 +33,6 @@ std::string in_folder(const std::string& folder, const std::string& name) {
   return folder == "/" ? folder + name : folder + "/" + name;
 }
 
-std::vector<std::string> paths_before_rotation(const std::string& path) {
-  const auto [folder, name] = split(path);
-  std::vector<std::string> paths = names_before_rotation(name);
-  for (std::string& each : paths) each = in_folder(folder, each);
-  return paths;
-}
-
 }  // namespace
 
 bool is_named_by(const std::vector<std::string>& patterns, const std::string& path) {
@@ -51,9 +45,17 @@ bool is_link_to_rotation(const std::string& path, const Log& log) {
          std::ranges::count(names_before_rotation(split(log.resolved).second), split(path).second) > 0;
 }
 
+std::vector<std::string> Lister::paths_before_rotation(const std::string& path) {
+  const auto [folder, name] = split(path);
+  std::vector<std::string> paths = names_before_rotation(name);
+  for (std::string& each : paths) each = in_folder(folder, each);
+  return paths;
+}
+
 std::vector<std::string> Lister::find_new_logs(const FollowedLogs& logs) {
   std::set<std::string> found;
   left_out_.clear();
+  former_archives_ = std::exchange(archives_, {});
   for (const std::string& pattern : patterns_) {
     const bool is_literal = !has_wildcard(pattern);
     const std::vector<std::string> paths = files_.matches(pattern);
@@ -168,10 +170,17 @@ const std::multimap<std::string, std::string>& Lister::rotated_names_in(const st
   const auto [place, is_new] = rotated_names_.try_emplace(folder);
   if (!is_new) return place->second;
   for (const std::string& name : files_.names_in(folder)) {
-    if (is_compressed(name)) continue;
+    if (is_compressed(name)) {
+      archives_.insert(in_folder(folder, name.substr(0, name.rfind('.'))));
+      continue;
+    }
     for (std::string& log : names_before_rotation(name)) place->second.emplace(std::move(log), name);
   }
   return place->second;
+}
+
+bool Lister::has_had_archive(const std::string& path) const {
+  return archives_.contains(path) || former_archives_.contains(path);
 }
 
 // Rotated files are listed under their resolved paths, whereas a pattern may lead through a link to a folder.

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -37,6 +38,11 @@ class Lister {
   // Returns the path by which a pattern matches a rotated file of the log at `path`, or an empty text.
   std::string matching_path(const std::string& path, const Seen& seen);
 
+  // Returns true if this look or the previous one has found the file's compressed form, as during gunzip.
+  bool has_had_archive(const std::string& path) const;
+  // Returns the logs of which a file at this path may be a rotation.
+  static std::vector<std::string> paths_before_rotation(const std::string& path);
+
  private:
   void say_unmatched(const std::string& pattern);
   std::vector<Seen> rotations_of(const std::string& path);
@@ -49,6 +55,9 @@ class Lister {
   std::vector<std::string> left_out_;
   // In this listing, by folder: the names that a log may have had, and what they are now.
   std::map<std::string, std::multimap<std::string, std::string>> rotated_names_;
+  // These are the compressed files beside the logs, without their last extensions.
+  std::set<std::string> archives_;
+  std::set<std::string> former_archives_;
   bool has_looked_ = false;
 };
 

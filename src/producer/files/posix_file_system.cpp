@@ -71,6 +71,11 @@ class PosixFile : public OpenFile {
     return done;
   }
 
+  bool is_hole(std::uint64_t from, std::uint64_t to) const override {
+    const off_t data = ::lseek(descriptor_, static_cast<off_t>(from), SEEK_DATA);
+    return data < 0 ? errno == ENXIO : static_cast<std::uint64_t>(data) >= to;
+  }
+
   void start_sync() const override { ::sync_file_range(descriptor_, 0, 0, SYNC_FILE_RANGE_WRITE); }
 
   Result<void> sync() const override {

@@ -160,6 +160,9 @@ class MemoryFiles : public FileSystem {
     bool is_deleted() const override {
       return std::ranges::none_of(files_.names_, [this](const auto& name) { return name.second == file_; });
     }
+    bool is_hole(std::uint64_t from, std::uint64_t to) const override {
+      return file_->text.find_first_not_of('\0', from) >= to;
+    }
     void start_sync() const override {}
     Result<void> sync() const override {
       return files_.begin_sync().map([this] { file_->durable_text = file_->text; });

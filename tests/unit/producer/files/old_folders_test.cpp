@@ -82,6 +82,76 @@ TEST_F(LogFolder, ARotationThatIsDecompressedSlowlyIsNotShippedAgain) {
   EXPECT_EQ(shipping.log.size(), 201U);
 }
 
+TEST_F(LogFolder, AnArchiveThatWasNeverReadIsNotShippedWhenItIsDecompressed) {
+  files.append(daily + ".gz", "compressed");
+  write(app, "one\n");
+  write(daily, "old\n");
+  files.append(daily, "older\n");
+  files.remove(daily + ".gz");
+  ship();
+  EXPECT_THAT(shipping.log, ElementsAre("one"));
+}
+
+TEST_F(LogFolder, AnEditedRotationIsNotShippedAgain) {
+  write(app, "password\n");
+  files.rename(app, daily);
+  write(app, "two\n");
+  files.append("/edited", "********\n");
+  files.rename("/edited", daily);
+  ship();
+  EXPECT_THAT(shipping.log, ElementsAre("password", "two"));
+  EXPECT_THAT(shipping.said, ElementsAre(HasSubstr(daily + " is skipped")));
+}
+
+TEST_F(LogFolder, ARotationThatIsShortenedInPlaceIsNotShippedAgain) {
+  write(app, many_lines());
+  files.rename(app, daily);
+  write(app, "new\n");
+  files.resize(daily, 1500);
+  ship();
+  EXPECT_EQ(shipping.log.size(), 201U);
+}
+
+TEST_F(LogFolder, ACopyIsNotShippedUnderTheNameOfAnotherLog) {
+  write(app, "one\n");
+  write("/log/app.1.log", "other\n");
+  files.rename("/log/app.1.log", "/log/app.2.log");
+  files.create("/log/app.1.log");
+  turns(3);
+  write("/log/app.1.log", "one\n");
+  files.truncate(app);
+  write(app, "two\n");
+  EXPECT_THAT(shipping.log, ElementsAre("one", "other", "two"));
+}
+
+TEST_F(LogFolder, AMirrorOfNumberedRotationsIsShippedOnce) {
+  std::string text;
+  for (const std::string day : {"1", "2", "3"}) {
+    if (files.exists("/log/app.1.log")) files.copy("/log/app.1.log", "/log/app.2.log");
+    if (!text.empty()) files.create("/log/app.1.log"), write("/log/app.1.log", text + "late\n");
+    text = day + "\n" + many_lines();
+    files.create(app);
+    write(app, text);
+  }
+  EXPECT_EQ(shipping.log.size(), 3 * 201U + 2);
+}
+
+TEST_F(LogFolder, ShortDailyFilesMayBeEqual) {
+  files.create(app);
+  for (const std::string day : {"1", "2", "3"}) write("/log/app-2027-01-0" + day + ".log", "backup ok\n");
+  EXPECT_EQ(shipping.log.size(), 3U);
+}
+
+TEST_F(LogFolder, AHoleIsNotRead) {
+  files.append(app, "one\n");
+  files.resize(app, 20'000'000);
+  int accesses = 0;
+  files.on_access = [&] { ++accesses; };
+  turns(3);
+  EXPECT_THAT(shipping.log, ElementsAre("one"));
+  EXPECT_LT(accesses, 300);
+}
+
 // The next start looked for the compressed file for five seconds, and missed the rotations in that time.
 TEST_F(LogFolder, AFileThatWasShippedAndCompressedHoldsUpNoStart) {
   write(app, "one\n");
