@@ -65,6 +65,9 @@ Result<void> SeriesWriter::put(Upload& upload) {
   // No retry can replace the wrong bytes. A series without objects stays, or a server that answers every request in
   // this way would cause new series without a pause.
   if (outcome.error().code == unavailable || tip().chain.objects == 0) return outcome;
+  // A maintenance page in front of the bucket also answers with other bytes, but lists no such key.
+  bool is_listed = false;
+  if (!around_.store.list(key, [&](const ListedKey&) { is_listed = true; }) || !is_listed) return outcome;
   return failure(series_ended,
                  "the bucket has stored other bytes as " + key + ", and refuses to replace them");
 }
