@@ -148,15 +148,21 @@ void check_failed_jobs(const state::ConsumerGroup& group, const std::string& top
   report.add(std::move(problem));
 }
 
-History::QueueProgress progress_of(const state::ConsumerGroup& group, const History& history, Time now) {
+// Each topic of a group may have its own workers, so progress in one says nothing about another.
+std::pair<std::string, History::QueueProgress> progress_of(const state::ConsumerGroup& group,
+                                                           const state::TopicsView& topics, std::size_t topic,
+                                                           const History& history, Time now) {
+  const state::TopicsView::Topic& facts = topics.topics().at(topic);
   std::size_t hash = 0;
-  group.visit_places([&hash](const state::CommittedOffset& start) {
+  for (const state::TopicsView::Partition& partition : topics.partitions_of(facts)) {
     constexpr std::size_t odd = 1'000'003;
-    hash = (hash * odd + start.next) * odd + std::hash<std::string_view>()(start.text());
-  });
-  const auto known = history.queue_progress.find(group.name());
-  if (known != history.queue_progress.end() && known->second.hash == hash) return known->second;
-  return {hash, now};
+    if (const state::CommittedOffset* start = group.find(partition.id))
+      hash = (hash * odd + start->next) * odd + std::hash<std::string_view>()(start->text());
+  }
+  const std::string key = facts.name + ' ' + group.name();
+  const auto known = history.queue_progress.find(key);
+  const bool is_unchanged = known != history.queue_progress.end() && known->second.hash == hash;
+  return {key, {hash, is_unchanged ? known->second.at : now}};
 }
 
 bool has_full_window(const state::ConsumerGroup& group, const state::CommittedOffset& start) {

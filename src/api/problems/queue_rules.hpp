@@ -24,7 +24,10 @@ Problem problem_of_lost_jobs(const state::ConsumerGroup& group, const std::strin
 void check_failed_jobs(const state::ConsumerGroup& group, const std::string& topic, std::uint64_t skipped,
                        std::uint64_t dead_letters, Report& report);
 
-History::QueueProgress progress_of(const state::ConsumerGroup& group, const History& history, Time now);
+// Returns an entry of History::queue_progress for the group and the topic with this index.
+std::pair<std::string, History::QueueProgress> progress_of(const state::ConsumerGroup& group,
+                                                           const state::TopicsView& topics, std::size_t topic,
+                                                           const History& history, Time now);
 // Returns true if the partition delivers nothing more until its oldest unfinished job ends.
 bool has_full_window(const state::ConsumerGroup& group, const state::CommittedOffset& start);
 // Returns how long a share group may store nothing, because a job runs, waits for its retry, or is delayed.

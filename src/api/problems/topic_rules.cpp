@@ -197,9 +197,12 @@ void TopicRules::follow_loss(const state::ConsumerGroup& group, const state::Com
 }
 
 void TopicRules::follow(const state::ConsumerGroup& group, History& next) const {
-  if (group.is_share()) next.queue_progress[group.name()] = progress_of(group, history_, now_);
+  if (is_redrive_group(group, facts_.groups)) return;
+  std::set<std::size_t> topics;
   for (const state::CommittedOffset& offset : positions_of(group, lags_.assigned_to(group))) {
     const Partition& partition = *find(offset.part);
+    if (group.is_share() && topics.insert(partition.topic).second)
+      next.queue_progress.insert(progress_of(group, facts_.topics, partition.topic, history_, now_));
     if (!group.is_share()) {
       follow_loss(group, offset, partition, next);
     } else if (const auto lost = lost_jobs_of(group, offset, partition, history_, now_, &next.lost_messages);
@@ -269,7 +272,7 @@ void TopicRules::advise(const state::ConsumerGroup& group, const state::Committe
   stall.command = command_on("group", group.name(), flags);
 }
 
-// `progress_at` is when a share group has last made progress in any partition.
+// `progress_at` is when a share group has last made progress in any partition of the topic.
 std::optional<Problem> TopicRules::stall_of(const state::ConsumerGroup& group,
                                             const state::CommittedOffset& offset, const Partition& partition,
                                             bool is_dropped, Time progress_at, const Report& report) const {
@@ -349,8 +352,9 @@ void TopicRules::check(const state::ConsumerGroup& group, IdleLosses& idle, Repo
   group.is_share() ? check_dead_letters(group, facts_, report) : check_waiting(group, report);
   check_expiring_locks(group, facts_, report);
   const std::set<std::size_t> assigned = lags_.assigned_to(group);
-  const Time progress_at = group.is_share() ? progress_of(group, history_, now_).at : Time();
-  const bool may_stall = !is_redrive_group(group, facts_.groups);
+  // Nobody has to redrive dead letters before they expire.
+  if (is_redrive_group(group, facts_.groups)) return;
+  std::map<std::size_t, Time> progress;
   std::map<std::size_t, Problem> stalls;
   std::map<std::size_t, TopicLosses> losses;
   for (const state::CommittedOffset& offset : positions_of(group, assigned)) {
@@ -366,8 +370,11 @@ void TopicRules::check(const state::ConsumerGroup& group, IdleLosses& idle, Repo
       sum.skipped += jobs.skipped.recent;
       sum.dead_letters += jobs.dead_letters.recent;
     }
-    if ((deleted > 0 && lost > 0) || !may_stall) continue;
-    if (auto stall = stall_of(group, offset, partition, is_dropped, progress_at, report)) {
+    if (deleted > 0 && lost > 0) continue;
+    if (group.is_share() && !progress.contains(partition.topic))
+      progress[partition.topic] =
+          progress_of(group, facts_.topics, partition.topic, history_, now_).second.at;
+    if (auto stall = stall_of(group, offset, partition, is_dropped, progress[partition.topic], report)) {
       if (!stalls.contains(partition.topic) || stall->age > stalls.at(partition.topic).age)
         stalls[partition.topic] = *std::move(stall);
     }

@@ -498,6 +498,14 @@ TEST_F(QueueRules, APartitionMayWaitForItsTurnUnlessItsWindowIsFull) {
   EXPECT_EQ(finish_a_job_elsewhere(), "stalled-group mailers");
 }
 
+TEST_F(QueueRules, ProgressInAnotherTopicHidesNoStall) {
+  const PartitionId other = topics.find("legacy")->partitions.at(0);
+  for (Offset next = 1; next < 3; ++next) {
+    EXPECT_FALSE(groups.run(command::CommitOffsets{"mailers", {{other, next}}, false, fence}));
+    EXPECT_EQ(found(70s), next == 1 ? "" : "stalled-group mailers");
+  }
+}
+
 TEST_F(QueueRules, FailedJobsAreListedForAnHour) {
   store(10, {.totals = {.dead_letters = 7}, .runs = {}});
   EXPECT_EQ(found(), "failed-jobs mailers");
