@@ -57,6 +57,21 @@ class QueueCommands(WorkTest, SharedClusterTest):
                          self.objects("queue", self.name)[0]["configs"])
         self.assertIn([self.name, "0", self.name, "1", "0", "0"], cells(self.ctl("queues")))
 
+    def test_queue_keeps_a_removed_config_away_and_only_shows_the_group_of_other_topics(self) -> None:
+        self.ctl("queue", self.name)
+        self.ctl("queue", self.name, "--config", "share.retry.backoff.ms=")
+        self.assertNotIn("share.retry.backoff.ms", self.objects("queue", self.name)[0]["configs"])
+        other = f"{self.name}-other"
+        self.ctl("group", other, "--topic", self.name, "--to", "earliest", "--create", "--share")
+        self.assertNotRegex(self.ctl("queue", other), "created|changed|added")
+
+    def test_only_a_second_interrupt_reaches_the_running_job(self) -> None:
+        self.ctl("queue", self.name)
+        self.put("job")
+        worker = self.start_worker(self.leader, "ps -o pgid= $$ >>out; exec sleep 600")
+        self.assertNotEqual(os.getpgid(worker.pid), int(self.lines(1)[0]))
+        until(lambda: worker.send_signal(signal.SIGINT) or worker.poll() == 0, "the worker has exited")
+
     def test_the_status_of_the_command_is_the_verdict(self) -> None:
         self.ctl("queue", self.name, *NO_BACKOFF, "--config", "share.delivery.count.limit=2")
         self.put("0", "65", "1")

@@ -27,11 +27,9 @@ class QueueSetup {
         path_(path_in(standard_words, client::path_of_group(name_))) {}
 
   Result<void> run() {
-    return look_at_group()
-        .and_then([this] { return add_configs(); })
-        .and_then([this] { return add_dead_letter_topic(); })
-        .and_then([this] { return add_topic(name_, options_.log.parts, false); })
-        .and_then([this] { return add_starts(); });
+    return look_at_group().and_then([this] { return add_configs(); }).and_then([this] {
+      return serves_other_topics() ? Result<void>() : add_topics();
+    });
   }
 
   const std::string& path() const { return path_; }
@@ -54,6 +52,17 @@ class QueueSetup {
                                                "; give the queue another name, or remove that group");
   }
 
+  bool has_own_topic() const {
+    const Json topics = group_.is_object() ? group_.at("topics") : Json::array();
+    return std::any_of(topics.begin(), topics.end(),
+                       [this](const Json& one) { return one.at("topic") == name_; });
+  }
+
+  // Such a group was set up by other means, and its user only wants to see or to configure it.
+  bool serves_other_topics() const {
+    return group_.is_object() && !group_.at("topics").empty() && !has_own_topic();
+  }
+
   Result<void> put_configs(const Json& edits) {
     const Json body = {{"configs", edits}};
     return ask_for_json(options_, {"PUT", path_, body.dump()}).map([this](const Json& group) {
@@ -69,6 +78,9 @@ class QueueSetup {
                   {dead_letter_copy_config, "true"},
                   {retry_backoff_config, "5000"},
                   {worker_limit_config, "1"}};
+    // A config that is missing from a finished queue was removed on purpose.
+    const bool is_finished = has_own_topic() && config(dead_letter_topic_config) == name_ + ".dead";
+    if (is_finished || serves_other_topics()) edits.clear();
     for (const auto& known : configs_.items()) edits.erase(known.key());
     for (const auto& [name, value] : options_.log.configs) {
       edits[name] = value.empty() ? Json() : Json(value);
@@ -80,6 +92,12 @@ class QueueSetup {
         changes_ += "changed the config " + printable(edit.key()) + " of the group " + name_ + "\n";
     }
     return put_configs(edits);
+  }
+
+  Result<void> add_topics() {
+    return add_dead_letter_topic()
+        .and_then([this] { return add_topic(name_, options_.log.parts, false); })
+        .and_then([this] { return add_starts(); });
   }
 
   Result<void> add_dead_letter_topic() {
@@ -107,11 +125,7 @@ class QueueSetup {
   // with members cannot be reset, so its workers store the starts.
   Result<void> add_starts() {
     const std::string start = config(offset_reset_config);
-    const Json topics = group_.is_object() ? group_.at("topics") : Json::array();
-    const auto is_own = [this](const Json& topic) { return topic.at("topic") == name_; };
-    if (std::any_of(topics.begin(), topics.end(), is_own) ||
-        (group_.is_object() && group_.at("members") != 0))
-      return {};
+    if (has_own_topic() || (group_.is_object() && group_.at("members") != 0)) return {};
     Json reset = {{"type", "share"}, {"offset", start == "latest" ? "latest" : "earliest"}};
     if (start.starts_with("by_duration")) {
       const ShareSettings settings(std::string(offset_reset_config) + "=" + start + "\n");

@@ -84,6 +84,9 @@ class JobWorker {
     for (;;) {
       const auto [error, signal] = co_await signals_.async_wait(transport::as_result);
       if (error) co_return;
+      if (signal == SIGINT && stopping_.is_cancelled()) {
+        for (const auto& [id, process] : processes_) ::kill(-id, SIGINT);
+      }
       signal == SIGCHLD ? reap() : stop(0);
     }
   }
@@ -102,7 +105,8 @@ class JobWorker {
   void stop(int status) {
     if (status_ == 0) status_ = status;
     if (stopping_.is_cancelled()) return;
-    if (status == 0 && running_ > 0) warn("stopping as soon as the running jobs are finished");
+    if (status == 0 && running_ > 0)
+      warn("stopping as soon as the running jobs are finished; another Ctrl-C interrupts them");
     stopping_.cancel();
     job_ended_.notify();
   }
@@ -138,10 +142,15 @@ class JobWorker {
   }
 
   void start_jobs(const client::HttpClient::Outcome& response) {
-    if (!response) return stop(not_done(response.error().error.what));
+    if (!response) {
+      const auto last = response.error().last.and_then(json_about_logs);
+      const bool is_older = !last && last.error().code == std::errc::not_supported;
+      return stop(not_done(is_older ? last.error().what : response.error().error.what));
+    }
     if (response->status != 200) {
-      return stop(not_done(json_about_logs(*response).error().what +
-                           (response->status == 404 ? "; bellwetherctl queue NAME creates a queue" : "")));
+      const Error error = json_about_logs(*response).error();
+      const bool is_missing = response->status == 404 && error.code != std::errc::not_supported;
+      return stop(not_done(error.what + (is_missing ? "; bellwetherctl queue NAME creates a queue" : "")));
     }
     auto jobs = jobs_in(*response);
     if (!jobs) return stop(not_done(jobs.error().what));
