@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "idle_service.hpp"
+#include "protocol/error_answer.hpp"
 #include "service/store_service.hpp"
 
 namespace bellwether::service {
@@ -23,7 +24,7 @@ class FakeStore : public StoreService {
   void run(const command::Command& command, OnOutcome done) {
     if (error) return done(tl::unexpected(*error));
     if (is_full && command::may_grow(command))
-      return done(tl::unexpected(ErrorAnswer{.code = ErrorCode::store_full}));
+      return done(tl::unexpected(refusal(ErrorCode::store_full, "the store is full")));
     std::string bytes;
     command::write(bytes, command);
     const CommandGroup group{.count = 1, .bytes = static_cast<std::uint32_t>(bytes.size())};
