@@ -86,6 +86,11 @@ TEST_F(Series, OtherBytesUnderALockedNameEndTheSeries) {
   world_.loses_next_response = true;
   pass(minute);
   world_.objects.at(best_key()).back() ^= 1;
+  // A maintenance page has other bytes, too, but lists no key.
+  world_.unlisted.insert(best_key());
+  pass(minute);
+  EXPECT_THAT(series(), ElementsAre(1));
+  world_.unlisted.clear();
   pass(minute);
   pass(minute);
   EXPECT_THAT(leader_->warnings, HasSubstr("has stored other bytes"));

@@ -106,7 +106,8 @@ class MemoryStore final : public ObjectStore {
   ListingPage page_for(const PageRequest& request) {
     ListingPage page;
     std::string last = std::max(request.prefix, request.after);
-    for (auto at = world_.objects.upper_bound(last);
+    for (auto at = request.after < request.prefix ? world_.objects.lower_bound(last)
+                                                  : world_.objects.upper_bound(last);
          at != world_.objects.end() && at->first.starts_with(request.prefix);) {
       if (page.keys.size() + page.folders.size() == request.keys_max) {
         page.next_token = last;
