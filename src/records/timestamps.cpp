@@ -1,6 +1,7 @@
 #include "records/timestamps.hpp"
 
 #include <algorithm>
+#include <string_view>
 
 #include "records/batch.hpp"
 #include "records/fields.hpp"
@@ -10,7 +11,15 @@ namespace bellwether::records {
 // Every member passes every record through this loop, so all calls in it are inlined.
 [[gnu::flatten]] static std::int64_t greatest_among(FieldReader messages, const BatchHeader& header) {
   std::int64_t greatest_ms = no_time;
+  // Each record's place depends on the one before it, so without a prefetch each would wait for a cache miss.
+  constexpr std::size_t prefetched_bytes = 1024;
+  constexpr std::size_t cache_line_bytes = 64;
+  const std::string_view all = messages.rest();
+  std::size_t ahead = 0;
   for (std::uint32_t left = header.count; left > 0 && messages.is_good(); --left) {
+    const std::size_t at = all.size() - messages.rest().size();
+    const std::size_t end = std::min(all.size(), at + prefetched_bytes);
+    for (ahead = std::max(ahead, at); ahead < end; ahead += cache_line_bytes) __builtin_prefetch(&all[ahead]);
     FieldReader fields(messages.bytes(messages.varint()));
     fields.bytes(1);
     // The addition is unsigned, because timestamps from a client can make it overflow.
