@@ -122,7 +122,8 @@ void Catalogue::locate(Followed& each) {
   if (each.is_gone) return;
   const auto found = seen_.find(each.record.id);
   const Seen* seen = found == seen_.end() ? nullptr : found->second;
-  if (each.record.is_ignored) return locate_ignored(each, *seen);
+  // list_all() has retired the ignored files that it did not see.
+  if (each.record.is_ignored) return seen != nullptr ? locate_ignored(each, *seen) : void();
   const bool is_where_it_was = seen != nullptr && seen->path == each.record.path;
   // A write into a mapped file need not change what the listing shows.
   const bool is_at_end =
