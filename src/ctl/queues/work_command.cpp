@@ -145,7 +145,7 @@ class JobWorker {
     if (!response) {
       const auto last = response.error().last.and_then(json_about_logs);
       const bool is_older = !last && last.error().code == std::errc::not_supported;
-      return stop(not_done(is_older ? last.error().what : response.error().error.what));
+      return stop(not_done(response.error().error.what + (is_older ? "; upgrade every member first" : "")));
     }
     if (response->status != 200) {
       const Error error = json_about_logs(*response).error();
