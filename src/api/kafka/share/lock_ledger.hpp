@@ -23,11 +23,13 @@ class LockLedger {
     holding.suspects += are_suspects ? records : 0;
   }
 
-  void remove(LockOwner owner, bool is_suspect) {
+  // The suspects are among the records.
+  void remove(LockOwner owner, std::uint32_t records, std::uint32_t suspects) {
     const auto found = holdings_.find(owner);
-    BELLWETHER_ASSERT(found != holdings_.end());
-    found->second.suspects -= is_suspect ? 1 : 0;
-    if (--found->second.records == 0) holdings_.erase(found);
+    BELLWETHER_ASSERT(found != holdings_.end() && found->second.records >= records);
+    found->second.suspects -= suspects;
+    found->second.records -= records;
+    if (found->second.records == 0) holdings_.erase(found);
   }
 
   bool holds_any(LockOwner owner) const { return holdings_.contains(owner); }

@@ -37,7 +37,7 @@ void SharePartition::vacate(Slot& slot) {
   if (std::exchange(slot.backs_off, false)) ledger_.remove_backoff();
   slot.deadline = 0;
   if (slot.owner == LockOwner::none) return;
-  ledger_.remove(std::exchange(slot.owner, LockOwner::none), slot.is_suspect);
+  ledger_.remove(std::exchange(slot.owner, LockOwner::none), 1, slot.is_suspect ? 1 : 0);
   --locked_.records;
   if (slot.attempts > 0) --locked_.retries;
 }
@@ -50,7 +50,9 @@ void SharePartition::set(Slot& slot, state::ShareRecord record) {
 
 // The clock lags between its steps, so only the next step gives the back-off its deadline. It thus never ends early.
 void SharePartition::back_off(Slot& slot) {
-  if (slot.state != State::unfinished || settings_.backoff_after(slot.attempts) == 0) return;
+  if (settings_.backoff_ms == 0 || slot.state != State::unfinished ||
+      settings_.backoff_after(slot.attempts) == 0)
+    return;
   slot.backs_off = true;
   ledger_.add_backoff();
   next_expiry_ = 0;
@@ -188,8 +190,11 @@ Code SharePartition::check(std::span<const AcknowledgementBatch> batches, LockOw
   for (const AcknowledgementBatch& batch : batches) {
     if (batch.end() > std::max(window_end(), deleted_end_))
       return slots_.empty() ? Code::invalid_record_state : Code::invalid_request;
-    for (Offset offset = first_open_in(batch); offset < batch.end(); ++offset) {
-      if (slots_[offset - start_].owner != owner) return Code::invalid_record_state;
+    const Offset first = first_open_in(batch);
+    if (first >= batch.end()) continue;
+    auto slot = slots_.begin() + static_cast<std::ptrdiff_t>(first - start_);
+    for (Offset offset = first; offset < batch.end(); ++offset, ++slot) {
+      if (slot->owner != owner) return Code::invalid_record_state;
       if (batch.type_at(offset) == AcknowledgeType::renew && !settings_.allows_renewal)
         return Code::invalid_record_state;
     }
@@ -197,12 +202,28 @@ Code SharePartition::check(std::span<const AcknowledgementBatch> batches, LockOw
   return Code::none;
 }
 
-Code SharePartition::acknowledge(std::span<const AcknowledgementBatch> batches, const RecordLock& lock) {
+// One request may acknowledge 200,000 records (CA1). So their locks leave the ledger together, and the loop is inlined.
+[[gnu::flatten]] Code SharePartition::acknowledge(std::span<const AcknowledgementBatch> batches,
+                                                  const RecordLock& lock) {
   if (const Code code = check(batches, lock.owner); code != Code::none) return code;
+  std::uint32_t records = 0;
+  std::uint32_t suspects = 0;
   for (const AcknowledgementBatch& batch : batches) {
-    for (Offset offset = first_open_in(batch); offset < batch.end(); ++offset)
-      apply(slots_[offset - start_], batch.type_at(offset), lock);
+    const Offset first = first_open_in(batch);
+    if (first >= batch.end()) continue;
+    auto slot = slots_.begin() + static_cast<std::ptrdiff_t>(first - start_);
+    for (Offset offset = first; offset < batch.end(); ++offset, ++slot) {
+      const AcknowledgeType type = batch.type_at(offset);
+      if (type != AcknowledgeType::renew && std::exchange(slot->owner, LockOwner::none) != LockOwner::none) {
+        ++records;
+        suspects += slot->is_suspect ? 1U : 0U;
+        locked_.retries -= slot->attempts > 0 ? 1U : 0U;
+      }
+      apply(*slot, type, lock);
+    }
   }
+  locked_.records -= records;
+  if (records > 0) ledger_.remove(lock.owner, records, suspects);
   advance();
   return Code::none;
 }

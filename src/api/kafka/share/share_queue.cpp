@@ -309,7 +309,7 @@ void ShareQueue::write_later(Loaded& partition) {
 
 std::vector<StoredStart> ShareQueue::begin_write() {
   // Encoding a window costs as much as its records, however few bytes it yields (CA1).
-  constexpr std::size_t records_max = 100'000;
+  constexpr std::size_t records_max = 50'000;
   constexpr std::size_t bytes_max =
       limits::share_write_bytes_max - StoredStart::head_bytes - command::offset_metadata_bytes_max;
   std::vector<StoredStart> starts;
