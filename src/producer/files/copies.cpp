@@ -66,8 +66,8 @@ bool is_beginning_of_log(FileSystem& files, const Seen& seen, const Log& log) {
   return content && begins_with(files, log.listing.current->path, *content);
 }
 
-// What is written between the copy and the truncation is in no file any more. This producer may have read it before, so that
-// the copy is shorter than what it knows.
+// Lines that are written between the copy and the truncation are in no file afterwards. The producer may have read them,
+// so the copy can end before its position.
 bool is_copy_of(FileSystem& files, const Followed& displaced, const Seen& seen, const Log& log) {
   const Content& content = displaced.record.content;
   if (content.head.bytes == 0 || seen.info.size == 0) return false;
