@@ -50,7 +50,8 @@ class CommandSender : public std::enable_shared_from_this<CommandSender> {
   // This many commands are in flight at once, and further ones wait.
   static constexpr std::size_t command_callers_max = 16;
 
-  // `members` has to outlive the calls. `on_waiting` gets a sentence whenever the reason for waiting changes.
+  // `members` has to outlive the executor's work, because a search for the leader may outlast its call. `on_waiting` gets
+  // a sentence whenever the reason for waiting changes.
   CommandSender(asio::any_io_executor executor, Members& members,
                 std::function<void(const std::string&)> on_waiting = {});
   ~CommandSender();

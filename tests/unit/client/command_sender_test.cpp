@@ -24,6 +24,7 @@ class CommandSenderTest : public testing::Test {
   using Trick = std::function<std::optional<Packet>(const RunRequest&)>;
 
   CommandSenderTest() {
+    members = Members({first.address()});
     for (FakeMember* member : {&first, &second}) {
       member->answer_to_run = [this](const RunRequest& run) -> std::optional<Packet> {
         seen.push_back(run);
@@ -75,6 +76,8 @@ class CommandSenderTest : public testing::Test {
   }
   const KeyRecord& record() const { return *store.keys().present("k"); }
 
+  // A search for the leader may outlast its call. It ends when the cluster is destroyed, and uses the members until then.
+  Members members{std::vector<std::string>()};
   asio::io_context io{1};
   state::Store store;
   Index index = 0;
@@ -83,7 +86,6 @@ class CommandSenderTest : public testing::Test {
   FakeCluster cluster{io};
   FakeMember& first = cluster.add();
   FakeMember& second = cluster.add();
-  Members members{{first.address()}};
   std::shared_ptr<CommandSender> sender = std::make_shared<CommandSender>(io.get_executor(), members);
   Cancellation cancellation;
   std::chrono::milliseconds within = 1min;
