@@ -3,7 +3,7 @@ import functools
 import pathlib
 import random
 
-from case import OLD_PROGRAMS, ClusterTest, with_older_release
+from case import OLD_PROGRAMS, ClusterTest, programs, with_older_release
 from harness.cluster import Node
 from harness.waiting import until
 from small_kafka import LIST_OFFSETS, PRODUCE, Connection, batch, with_gzip
@@ -37,7 +37,10 @@ class Searches(ClusterTest):
         return node
 
     def ctl(self, *words: str) -> None:
+        # Only the node is built of an older release.
+        running, self.cluster.programs = self.cluster.programs, programs()
         done = self.cluster.ctl(*words)
+        self.cluster.programs = running
         self.assertEqual(0, done.returncode, done.stderr)
 
     def restart(self, node: Node) -> None:
