@@ -64,6 +64,9 @@ class QueueCommands(WorkTest, SharedClusterTest):
         other = f"{self.name}-other"
         self.ctl("group", other, "--topic", self.name, "--to", "earliest", "--create", "--share")
         self.assertNotRegex(self.ctl("queue", other), "created|changed|added")
+        refused = self.cluster.ctl("queue", other, "--partitions", "4")
+        self.assertNotEqual(0, refused.returncode)
+        self.assertIn(b"reads other topics", refused.stderr)
 
     def test_only_a_second_interrupt_reaches_the_running_job(self) -> None:
         self.ctl("queue", self.name)

@@ -27,9 +27,14 @@ class QueueSetup {
         path_(path_in(standard_words, client::path_of_group(name_))) {}
 
   Result<void> run() {
-    return look_at_group().and_then([this] { return add_configs(); }).and_then([this] {
-      return serves_other_topics() ? Result<void>() : add_topics();
-    });
+    if (auto seen = look_at_group(); !seen) return seen;
+    if (serves_other_topics() && options_.log.parts) {
+      return failure(
+          std::errc::invalid_argument,
+          "--partitions cannot be used, because the group " + name_ +
+              " reads other topics; use bellwetherctl topic TOPIC --partitions N for each of them");
+    }
+    return add_configs().and_then([this] { return serves_other_topics() ? Result<void>() : add_topics(); });
   }
 
   const std::string& path() const { return path_; }
