@@ -4,6 +4,7 @@
 #include <array>
 #include <chrono>
 
+#include "access/host_permission.hpp"
 #include "base/ascii.hpp"
 #include "base/parse_integer.hpp"
 #include "base/printable.hpp"
@@ -68,6 +69,14 @@ std::optional<std::string> read_prefix(std::string_view text) {
     text.remove_prefix(3);
   }
   return prefix;
+}
+
+// host_prefixes_of() takes the prefix from the text of the grant.
+Result<void> check_hosts(std::string_view word) {
+  if (word == host_word || is_host_name(word.substr(host_word.size() + 1))) return {};
+  return bad_grant("'" + printable(word) +
+                   "' names no hosts: write host=PREFIX, with the letters, digits and . _ - that their names "
+                   "begin with; or host alone for all hosts");
 }
 
 bool covers(const std::vector<std::string>& prefixes, std::string_view keys) {
@@ -150,10 +159,11 @@ Result<void> Grant::add(std::string_view word) {
     if (verb == to_string(right) || verb == std::string(to_string(right)).append(exact_ending))
       return add_topics(right, verb, word);
   }
+  if (verb == host_word) return check_hosts(word);
   if (verb != get && verb != put) {
     return bad_grant("unknown permission '" + printable(word) + "'" +
                      (verb == "write" || verb == "produce" ? " (did you mean append?)" : "") +
-                     ": there are read, append, manage, get and put, each alone or with =PREFIX, "
+                     ": there are read, append, manage, get, put and host, each alone or with =PREFIX, "
                      "read-topic, append-topic and manage-topic with =NAME, and "
                      "services, backup, operate and all");
   }

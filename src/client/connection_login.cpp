@@ -19,11 +19,15 @@ asio::awaitable<Result<std::string>> ConnectionLogin::begin(transport::Stream& s
   return transport::log_in(stream, credentials_);
 }
 
+std::string ConnectionLogin::token_for(transport::Stream& stream) const {
+  return credentials_->login(*stream.tls(), {}).token;
+}
+
 bool ConnectionLogin::has_jwt() const { return credentials_ && credentials_->has_jwt(); }
 
-bool ConnectionLogin::is_outdated() const {
-  return has_jwt() && credentials_ != transport::Credentials::for_next_login();
-}
+bool ConnectionLogin::is_outdated() const { return has_jwt() && is_replaced(); }
+
+bool ConnectionLogin::is_replaced() const { return credentials_ != transport::Credentials::for_next_login(); }
 
 void ConnectionLogin::on_accepted() {
   if (!std::exchange(is_accepted_, true) && has_jwt()) credentials_->note_accepted();

@@ -27,9 +27,14 @@ class ConnectionLogin {
   // Reads the program's files again, and then does what transport::log_in() does.
   asio::awaitable<Result<std::string>> begin(transport::Stream& stream);
 
+  // Returns the program's token for the member at the other end. The TLS handshake has to be complete.
+  std::string token_for(transport::Stream& stream) const;
   bool has_jwt() const;
   // Returns true if the file has another JWT by now. The member will close this connection when the former expires.
   bool is_outdated() const;
+
+  // Returns true if the file has any other token by now.
+  bool is_replaced() const;
 
   // The member has served a request.
   void on_accepted();

@@ -2,6 +2,9 @@
 // Threads: no state.
 #pragma once
 
+#include <cstddef>
+#include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -16,7 +19,16 @@ struct HttpCall {
   std::string body = {};
   // The value of W3C's header of this name. It is left out unless it names a trace that is sampled.
   std::string traceparent = {};
+  // On a connection without a login, this token replaces the program's own. An empty one means none. The caller ensures
+  // that it is valid in a header.
+  std::optional<std::string> token = {};
+  // This function gets the size of each chunk of a response as it arrives.
+  std::function<void(std::size_t)> on_received = {};
 };
+
+// A member ignores the tokens of requests on a connection that has logged in. So a program that forwards the
+// requests of others puts a token into each one (docs/internals/agent.md, AG6).
+enum class Authentication { by_login, by_header };
 
 using HttpAnswer = transport::HttpResponse;
 using transport::header_of;

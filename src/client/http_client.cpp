@@ -124,6 +124,13 @@ std::shared_ptr<HttpClient> HttpClient::for_one_round(asio::any_io_executor exec
   return client;
 }
 
+std::shared_ptr<HttpClient> HttpClient::for_forwarding(asio::any_io_executor executor, Members& members,
+                                                       std::uint64_t seed) {
+  auto client = std::make_shared<HttpClient>(std::move(executor), members, seed);
+  client->authentication_ = Authentication::by_header;
+  return client;
+}
+
 asio::awaitable<HttpClient::Outcome> HttpClient::call(HttpCall call, HttpTerms terms) {
   const auto self = shared_from_this();
   std::optional<transport::Backoff> backoff;
@@ -197,7 +204,11 @@ asio::awaitable<Result<MemberResponse>> HttpClient::attempt_at(std::string addre
   {
     const Cancellation::Hook hook(attempt.terms.cancellation, [&] { connection.close(cancelled_error()); });
     const auto left = std::chrono::ceil<milliseconds>(attempt.terms.until - Clock::now());
-    const transport::Deadline deadline(executor_, left, [&] { connection.close_as_silent(); });
+    const transport::Deadline deadline(executor_, left, [&] {
+      const bool is_progressing =
+          attempt.is_sent() && (connection.is_receiving() || !attempt.terms.may_repeat);
+      if (!attempt.terms.spares_progress || !is_progressing) connection.close_as_silent();
+    });
     const bool is_new = attempt.line->prepared == Clock::time_point();
     // The kernel accepts connections for a member that hangs. In a single round the greeting is needed only
     // to pass over such a member before it gets the only copy of a write.
@@ -304,9 +315,13 @@ std::unique_ptr<HttpClient::Line> HttpClient::take_line(const std::string& addre
   for (auto& kept = at_[address].kept; !kept.empty();) {
     std::unique_ptr<Line> line = std::move(kept.back());
     kept.pop_back();
-    if (line->connection.takes_request() && !line->connection.login().is_outdated()) return line;
+    const ConnectionLogin& login = line->connection.login();
+    // A member closes a connection whose login is no longer valid, but not one that only sends a token.
+    const bool is_stale =
+        authentication_ == Authentication::by_login ? login.is_outdated() : login.is_replaced();
+    if (line->connection.takes_request() && !is_stale) return line;
   }
-  return std::make_unique<Line>(executor_, address);
+  return std::make_unique<Line>(executor_, address, authentication_);
 }
 
 void HttpClient::keep(std::unique_ptr<Line> line) {

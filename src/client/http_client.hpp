@@ -48,6 +48,8 @@ struct HttpTerms {
   std::function<bool(const MemberResponse&)> is_unsupported = {};
   // If true, the call ends after a round in which every member has refused it, because the caller retries by itself.
   bool ends_if_all_refuse = false;
+  // If true, `until` cuts off neither a response that is arriving nor a write that has been sent.
+  bool spares_progress = false;
 };
 
 // Returns the terms of a query that waits at this member for a change. If the query fails, the caller reads
@@ -100,13 +102,18 @@ class HttpClient : public std::enable_shared_from_this<HttpClient> {
   static std::shared_ptr<HttpClient> for_one_round(asio::any_io_executor executor, Members& members,
                                                    std::chrono::milliseconds timeout);
 
+  // Returns a client whose connections do not log in, so that each call can have a token of its own.
+  static std::shared_ptr<HttpClient> for_forwarding(asio::any_io_executor executor, Members& members,
+                                                    std::uint64_t seed);
+
   // Returns the first response that counts as served, whatever its status. Calls may run concurrently.
   asio::awaitable<Outcome> call(HttpCall call, HttpTerms terms);
 
  private:
   using Clock = std::chrono::steady_clock;
   struct Line {
-    Line(const asio::any_io_executor& executor, const std::string& address) : connection(executor, address) {}
+    Line(const asio::any_io_executor& executor, const std::string& address, Authentication authentication)
+        : connection(executor, address, authentication) {}
     HttpConnection connection;
     Clock::time_point prepared = {};
   };
@@ -141,6 +148,7 @@ class HttpClient : public std::enable_shared_from_this<HttpClient> {
   std::uint64_t seed_;
   std::function<void(const std::string&)> on_waiting_;
   std::optional<std::chrono::milliseconds> round_timeout_;
+  Authentication authentication_ = Authentication::by_login;
   std::string last_reason_;
   std::map<std::string, AtMember> at_;
 };

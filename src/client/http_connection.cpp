@@ -18,10 +18,11 @@ constexpr std::size_t first_piece_bytes = 2 * 1024;
 constexpr std::size_t later_piece_bytes = 64 * 1024;
 constexpr std::size_t http_answer_bytes_max = 1024 * 1024 * 1024;
 
-std::string text_of(const std::string& address, const HttpCall& call) {
+std::string text_of(const std::string& address, const HttpCall& call, const std::string& token) {
   std::string text = call.method + " " + call.target + " HTTP/1.1\r\nHost: " + address + "\r\n";
   if (const TraceParent trace = read_traceparent(call.traceparent))
     text += "traceparent: " + to_string(trace) + "\r\n";
+  if (!token.empty()) text += "Authorization: Bearer " + token + "\r\n";
   text += "Content-Length: " + std::to_string(call.body.size()) + "\r\n\r\n";
   return text += call.body;
 }
@@ -59,8 +60,9 @@ std::optional<Error> problem_of(const std::string& address, const transport::Htt
 
 }  // namespace
 
-HttpConnection::HttpConnection(const asio::any_io_executor& executor, std::string address)
-    : address_(std::move(address)), stream_(executor), dial_(executor) {}
+HttpConnection::HttpConnection(const asio::any_io_executor& executor, std::string address,
+                               Authentication authentication)
+    : address_(std::move(address)), authentication_(authentication), stream_(executor), dial_(executor) {}
 
 asio::awaitable<Result<void>> HttpConnection::open(std::chrono::milliseconds within) {
   expect_within(within);
@@ -79,7 +81,7 @@ asio::awaitable<Result<void>> HttpConnection::open(std::chrono::milliseconds wit
   Result<std::string> login = co_await login_.begin(stream_);
   if (closed_by_) co_return tl::unexpected(*closed_by_);
   if (!login) co_return fail(login.error().code, address_ + ": " + login.error().what);
-  login_line_ = *std::move(login);
+  if (authentication_ == Authentication::by_login) login_line_ = *std::move(login);
   deadline_.reset();
   co_return Result<void>();
 }
@@ -87,7 +89,7 @@ asio::awaitable<Result<void>> HttpConnection::open(std::chrono::milliseconds wit
 asio::awaitable<Result<HttpAnswer>> HttpConnection::ask(const HttpCall& call,
                                                         std::chrono::milliseconds within) {
   expect_within(within);
-  std::string request = std::exchange(login_line_, {}) + text_of(address_, call);
+  std::string request = std::exchange(login_line_, {}) + text_of(address_, call, token_for(call));
   // A member that refuses a long request may close before it has read all. What it has said is worth reading even so.
   const std::error_code write_error = co_await stream_.write_all(std::move(request));
   transport::HttpResponseParser parser;
@@ -97,11 +99,14 @@ asio::awaitable<Result<HttpAnswer>> HttpConnection::ask(const HttpCall& call,
     const auto [error, size] = co_await stream_.async_read_some(asio::buffer(piece), transport::as_result);
     if (error && closed_by_) co_return tl::unexpected(*closed_by_);
     has_ended = static_cast<bool>(error);
+    is_receiving_ = true;
+    if (call.on_received) call.on_received(size);
     parser.add({piece.data(), size});
     if (size == piece.size()) piece.resize(later_piece_bytes);
     if (needs_more(parser)) expect_within(within);
   }
   deadline_.reset();
+  is_receiving_ = false;
   parser.end();
   if (auto problem = problem_of(address_, parser, login_))
     co_return fail(problem->code, std::move(problem->what));
@@ -110,6 +115,11 @@ asio::awaitable<Result<HttpAnswer>> HttpConnection::ask(const HttpCall& call,
       header_of(parser.response(), "Connection") == "close")
     close({std::make_error_code(std::errc::connection_reset), address_ + " has closed the connection"});
   co_return std::move(parser.response());
+}
+
+std::string HttpConnection::token_for(const HttpCall& call) {
+  if (authentication_ == Authentication::by_login || stream_.tls() == nullptr) return {};
+  return call.token ? *call.token : login_.token_for(stream_);
 }
 
 bool HttpConnection::takes_request() {

@@ -22,7 +22,8 @@ namespace bellwether::client {
 // The connection, and a call that it is given, have to outlive its coroutines.
 class HttpConnection {
  public:
-  HttpConnection(const asio::any_io_executor& executor, std::string address);
+  HttpConnection(const asio::any_io_executor& executor, std::string address,
+                 Authentication authentication = Authentication::by_login);
 
   asio::awaitable<Result<void>> open(std::chrono::milliseconds within);
   // Gives up when nothing has come for the time of `within`. A long answer may take longer than that.
@@ -30,6 +31,8 @@ class HttpConnection {
 
   // Returns true if the connection is open, and the member has not closed it since its last answer.
   bool takes_request();
+  // Returns true if a part of the response to the present request has arrived.
+  bool is_receiving() const { return is_receiving_; }
   // Closes the connection for good. What is under way ends with this error.
   void close(Error why);
   void close_as_silent();
@@ -42,11 +45,14 @@ class HttpConnection {
   const std::string& own_host() const { return own_host_; }
 
  private:
+  // Returns an empty string if the request needs no token, or must not have one because there is no TLS.
+  std::string token_for(const HttpCall& call);
   void expect_within(std::chrono::milliseconds within);
   // Closes the connection, and returns the first reason that there was for that.
   tl::unexpected<Error> fail(std::error_code code, std::string what);
 
   std::string address_;
+  Authentication authentication_;
   std::string own_host_;
   transport::Stream stream_;
   transport::Dial dial_;
@@ -55,6 +61,7 @@ class HttpConnection {
   // The login goes out with the first request.
   std::string login_line_;
   std::optional<Error> closed_by_;
+  bool is_receiving_ = false;
 };
 
 }  // namespace bellwether::client

@@ -1,4 +1,4 @@
-// bellwether-node: a node of a cluster. Exit status: see node/report/exit_status.hpp.
+// bellwether-node: a node of a cluster, or with --agent the agent of a host. Exit status: see node/report/exit_status.hpp.
 #include <malloc.h>
 
 #include <csignal>
@@ -10,10 +10,13 @@
 #include <variant>
 #include <vector>
 
+#include "agent/options.hpp"
+#include "agent/program.hpp"
 #include "api/catalog/catalog.hpp"
 #include "api/catalog/checker.hpp"
 #include "api/catalog/registry.hpp"
 #include "api/consul/front_end.hpp"
+#include "api/dns/http_front_end.hpp"
 #include "api/dns/server.hpp"
 #include "api/etcd/json_gateway.hpp"
 #include "api/etcd/service.hpp"
@@ -68,6 +71,8 @@ int run(const bellwether::node::Options& options) {
   namespace log = bellwether::node::log;
   // This check comes first, because the wrong user must not create the log file either.
   if (const auto owned = bellwether::node::check_user(options); !owned) return refuse_to_start(owned.error());
+  if (const auto unused = bellwether::agent::refuse_directory_of_agent(options.data_directory); !unused)
+    return refuse_to_start(unused.error());
   if (const auto started = log::start({options.log_level, options.log_json, options.log_file}); !started)
     return refuse_to_start(started.error());
   for (const std::string& warning : options.warnings) log::warn(warning);
@@ -90,7 +95,8 @@ int run(const bellwether::node::Options& options) {
       const bellwether::etcd::Service::Options etcd_options{options.keyring, options.store_bytes};
       auto etcd = std::make_shared<bellwether::etcd::Service>(service, executor, etcd_options);
       auto gateway = std::make_shared<bellwether::etcd::JsonGateway>(service, etcd);
-      std::vector<std::shared_ptr<bellwether::http::FrontEnd>> all{std::move(consul), std::move(gateway)};
+      std::vector<std::shared_ptr<bellwether::http::FrontEnd>> all{
+          std::move(consul), std::move(gateway), std::make_shared<bellwether::dns::HttpFrontEnd>(dns)};
       auto front_ends = std::make_shared<bellwether::http::FrontEnds>(std::move(all));
       auto count_call = [&service](std::string_view method, std::string_view code) {
         service.on_grpc_call(method, code);
@@ -122,6 +128,13 @@ int run(const bellwether::node::Options& options) {
   return status;
 }
 
+int run_agent(const std::vector<std::string>& given, const bellwether::settings::Environment& variables) {
+  const auto options = bellwether::agent::parse_options(given, variables);
+  if (const auto* early = std::get_if<bellwether::settings::Exit>(&options))
+    return bellwether::settings::print_exit(*early);
+  return bellwether::agent::run(std::get<bellwether::agent::Options>(options));
+}
+
 }  // namespace
 
 int main(int count, char** arguments) {
@@ -131,7 +144,9 @@ int main(int count, char** arguments) {
   // A shell's background job inherits it ignored; one that comes before this node listens would be lost.
   std::signal(SIGINT, SIG_DFL);
   const std::vector<std::string> given(arguments + 1, arguments + count);
-  auto options = bellwether::node::parse_options(given, bellwether::settings::environment_of_process());
+  const bellwether::settings::Environment variables = bellwether::settings::environment_of_process();
+  if (bellwether::agent::is_asked_for(given, variables)) return run_agent(given, variables);
+  auto options = bellwether::node::parse_options(given, variables);
   if (const auto* early = std::get_if<bellwether::node::EarlyExit>(&options))
     return bellwether::settings::print_exit(*early);
   auto& parsed = std::get<bellwether::node::Options>(options);

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "access/fingerprint.hpp"
+#include "access/host_permission.hpp"
 #include "base/little_endian.hpp"
 #include "base/printable.hpp"
 #include "protocol/error_answer.hpp"
@@ -49,6 +50,9 @@ struct Missing {
     const std::string verb(to_string(topic.right));
     return topic.name.empty() ? verb + " for all topics"
                               : verb + "=" + printable(topic.name.substr(0, shown_bytes_max));
+  }
+  Text operator()(const OfHost& host) const {
+    return unless(access::may_announce_host(grant, host.name), "host=" + printable(host.name));
   }
   Text operator()(Deed deed) const {
     switch (deed) {

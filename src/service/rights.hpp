@@ -34,9 +34,13 @@ struct OfTopic {
   access::Right right;
   std::string_view name;
 };
-// A request needs a permission, an action, a permission for a topic, the permission to read a range, or the
+// This is the permission of an agent to announce the host of that name (AG7).
+struct OfHost {
+  std::string_view name;
+};
+// A request needs a permission, an action, a permission for a topic or a host, the permission to read a range, or the
 // permissions for all compares and operations of a transaction.
-using Need = std::variant<access::Right, Deed, OfTopic, const KeyRange*, const command::Transaction*>;
+using Need = std::variant<access::Right, Deed, OfTopic, OfHost, const KeyRange*, const command::Transaction*>;
 
 // These functions return the reason why the grant is not enough, or nullopt if it is.
 std::optional<ErrorAnswer> refuse(const GrantPtr& grant, const Need& need);

@@ -45,7 +45,8 @@ FRONT_ENDS = {
                  "json_input", "api/dashboard"},
     "api/catalog": {"base", "protocol", "state", "transport", "service", "api/grpc"},
     "api/consul": {"base", "access", "protocol", "state", "transport", "settings", "service", "api/http", "api/catalog"},
-    "api/dns": {"base", "protocol", "state", "transport", "settings", "service", "api/catalog", "api/consul"},
+    "api/dns": {"base", "protocol", "state", "transport", "settings", "service", "api/http", "api/catalog",
+                "api/consul"},
     "api/problems": {"base", "metrics", "protocol", "state", "settings", "service", "api/catalog", "api/consul"},
     "api/grpc": {"base", "transport", "tracing"},
     "api/etcd": {"base", "access", "protocol", "state", "transport", "settings", "service", "api/http", "api/grpc"},
@@ -66,7 +67,10 @@ INSIDE_NODE = {
 }
 MAY_INCLUDE |= {subject: MAY_INCLUDE["node"] | others for subject, others in INSIDE_NODE.items()}
 MAY_INCLUDE["node"] |= set(INSIDE_NODE)
-MAY_INCLUDE["server"] = {"node", *INSIDE_NODE, *FRONT_ENDS}
+# The agent is a program of its own. Of the node it uses the flags, the log, the workers and the service manager.
+MAY_INCLUDE["agent"] = {"base", "access", "protocol", "state", "storage", "transport", "settings", "client", "service", "node",
+                        "node/options", "node/report", "node/engine", "api/http", "api/catalog", "api/consul", "api/dns"}
+MAY_INCLUDE["server"] = {"agent", "node", *INSIDE_NODE, *FRONT_ENDS}
 
 # A folder of src/storage may not include one of a higher rank. The log's own folders have the rank 0, and
 # SegmentedLog, which connects all of them, has the highest.
@@ -88,10 +92,10 @@ BANNED_IN_CORE = re.compile(
     r"random|fstream|iostream|filesystem|cstdio|stdio\.h|unistd\.h|fcntl\.h|pthread\.h)$")
 
 # Libraries that cost each file seconds of compiler time: only where they are needed, the heaviest never in a header.
-ASIO_LAYERS = {"transport", "tracing", "bucket", "client", "library", "producer", "ctl", "login", "node", "tools",
+ASIO_LAYERS = {"transport", "tracing", "bucket", "client", "library", "producer", "ctl", "login", "node", "agent", "tools",
                *FRONT_ENDS} - {"api/dashboard"}
 JSON_LAYERS = {"codec", "storage", "backup", "node", "client", "library", "ctl", "api/http", "api/consul", "tools",
-               "json_input", "bucket", "login"}
+               "json_input", "bucket", "login", "agent"}
 NEVER_IN_HEADER = re.compile(r"nlohmann/json\.hpp$")
 # The codec's own headers may hold the heavy one, since no other layer may include them.
 CODEC_PRIVATE = "protocol/json*"

@@ -21,6 +21,7 @@ constexpr std::string_view left_word = "left";
 constexpr std::string_view external_node_word = "external-node";
 constexpr std::string_view external_service_word = "external-service";
 constexpr std::string_view external_check_word = "external-check";
+constexpr std::size_t parts_of_service = 4;
 constexpr std::uint64_t external_bit = std::uint64_t{1} << 63;
 
 // Every part stands behind a separator, so a key begins with one.
@@ -73,6 +74,8 @@ std::optional<Instance> instance_in(NodeId member, const KeyRecord& record) {
     if (check.kind == Check::Kind::ttl) state.finding.output = "no client has reported within the TTL";
     instance.states.push_back(std::move(state));
   }
+  if (const auto at = instance.place_of_host_check())
+    instance.states[*at].finding.output = "Agent not live or unreachable";
   return instance;
 }
 
@@ -109,6 +112,11 @@ std::optional<std::size_t> Instance::place_of_check(std::string_view id) const {
   return static_cast<std::size_t>(found - service.checks.begin());
 }
 
+std::optional<std::size_t> Instance::place_of_host_check() const {
+  const auto at = is_external(member) && service.name.empty() ? place_of_check(host_check_id) : std::nullopt;
+  return at && service.checks[*at].kind == Check::Kind::ttl ? at : std::nullopt;
+}
+
 void Instance::put_check(Check check, CheckState state) {
   if (const auto at = place_of_check(check.id)) {
     service.checks[*at] = std::move(check);
@@ -129,6 +137,22 @@ KeyRange range_of_name(std::string_view name) { return keys_with_prefix(prefix_o
 KeyRange range_of_all() { return keys_with_prefix(prefix_of({service_word})); }
 
 KeyRange range_of_members() { return range_of_name(""); }
+
+// The range begins with the mark of a failed member, which has no separator after the id.
+KeyRange range_of_node(NodeId node) {
+  const std::string mark = key_of_failure(node);
+  return {mark, mark + static_cast<char>(separator + 1)};
+}
+
+std::vector<NodeId> nodes_in(const state::Store& store, const KeyRange& range) {
+  std::vector<NodeId> nodes;
+  store.keys().visit_present(range, [&](const KeyRecordPtr& record) {
+    const NodeId node = member_in(parts_of(record->key)[2]);
+    if (nodes.empty() || nodes.back() != node) nodes.push_back(node);
+    return true;
+  });
+  return nodes;
+}
 
 KeyRange range_of_spellings(std::string_view name) {
   return keys_with_prefix(prefix_of({spelling_word, ascii::lower_case(name)}));
@@ -157,6 +181,11 @@ std::string key_of(const Place& place) {
   return joined({service_word, place.name, text_of(place.member), place.id});
 }
 
+bool is_key_of_definition(std::string_view key) {
+  const auto parts = parts_of(key);
+  return parts.size() == parts_of_service && parts.front() == service_word;
+}
+
 KeyRange range_of(const Place& place) {
   const std::string key = key_of(place);
   return {key, key + static_cast<char>(separator + 1)};
@@ -169,7 +198,6 @@ Cost size_of(const state::Store& store, const KeyRange& range) {
 }
 
 bool take_instances(const state::Store& store, KeyRange& rest, const std::function<bool(Instance&)>& visit) {
-  constexpr std::size_t parts_of_service = 4;
   std::optional<Instance> instance;
   const KeyRecord* next = nullptr;
   store.keys().visit_present(rest, [&](const KeyRecordPtr& record) {
@@ -239,6 +267,12 @@ std::vector<Place> places_at_external_node(const state::Store& store, NodeId nod
 }
 
 KeyRange range_of_external_nodes() { return keys_with_prefix(prefix_of({external_node_word})); }
+
+KeyRange range_of_external_node(NodeId node) { return one_key(joined({external_node_word, text_of(node)})); }
+
+std::size_t count_services_at_external_node(const state::Store& store, NodeId node) {
+  return size_of(store, keys_with_prefix(prefix_of({external_service_word, text_of(node)}))).records;
+}
 
 std::size_t count_services(const state::Store& store) {
   return size_of(store, keys_with_prefix(prefix_of({external_service_word}))).records +

@@ -48,6 +48,10 @@ enum class Origin : std::uint64_t { none };
 // Returns a hash of the name, whatever its case, above the id of any member.
 NodeId external_id_of(std::string_view node_name);
 bool is_external(NodeId node);
+// In an agent's private catalog this id takes the place of a member's (docs/internals/agent.md, AG1).
+constexpr NodeId own_host_id{std::uint64_t{1} << 62};
+// An external node is the host of an agent if it has a TTL check with this id (AG9).
+constexpr std::string_view host_check_id = "serfHealth";
 
 // Where a service is registered.
 struct Place {
@@ -81,6 +85,8 @@ struct Instance {
   bool has_own_check() const;
   // Returns the check's place in both lists, or nullopt.
   std::optional<std::size_t> place_of_check(std::string_view id) const;
+  // Returns the place of the check that an agent renews, or nullopt if this is not the record of a host.
+  std::optional<std::size_t> place_of_host_check() const;
   void put_check(Check check, CheckState state);  // in the place of the one with the same id
   void remove_check(std::size_t at);
 };
@@ -90,6 +96,10 @@ KeyRange range_of_name(std::string_view name);
 KeyRange range_of_all();
 // Returns the range with the checks of the members themselves, and with the marks of those that have failed.
 KeyRange range_of_members();
+// Returns the part of that range that belongs to one member or external node.
+KeyRange range_of_node(NodeId node);
+// Returns the nodes that have instances in the range of one name. The instances are not decoded.
+std::vector<NodeId> nodes_in(const state::Store& store, const KeyRange& range);
 // Returns the ranges of the name in all its spellings with capital and small letters, up to `spellings_max` beside the asked one.
 constexpr std::size_t spellings_max = 16;
 std::vector<KeyRange> ranges_of_any_spelling(const state::Store& store, std::string_view name);
@@ -97,6 +107,8 @@ std::vector<KeyRange> ranges_of_any_spelling(const state::Store& store, std::str
 KeyRange range_of_spellings(std::string_view name);
 KeyRange range_of(const Place& place);
 std::string key_of(const Place& place);
+// Returns true for the key of a service with the definitions of its checks, and false for a finding or an index.
+bool is_key_of_definition(std::string_view key);
 
 // Returns the work of reading and telling the instances in one of these ranges.
 Cost size_of(const state::Store& store, const KeyRange& range);
@@ -113,6 +125,8 @@ std::optional<Place> place_of_external_check(const state::Store& store, NodeId n
 std::vector<Place> places_at_external_node(const state::Store& store, NodeId node, std::size_t count_max);
 // Returns the range with one key for each external node, which changes with its address and metadata.
 KeyRange range_of_external_nodes();
+KeyRange range_of_external_node(NodeId node);
+std::size_t count_services_at_external_node(const state::Store& store, NodeId node);
 // The checks of the members themselves do not count.
 std::size_t count_services(const state::Store& store);
 

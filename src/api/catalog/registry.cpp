@@ -10,6 +10,7 @@
 #include "base/random_name.hpp"
 #include "protocol/command.hpp"
 #include "protocol/error_answer.hpp"
+#include "state/tables.hpp"
 
 namespace bellwether::catalog {
 namespace {
@@ -28,17 +29,6 @@ bool is_taken(const state::Store& store, const Instance& instance, const std::st
   return std::ranges::any_of(places_of_check(store, check_id), [&](const Place& place) {
     return place.member == instance.member && place.id != instance.service.id;
   });
-}
-
-Session session_of_check(std::uint64_t ttl_ms, NodeId self) {
-  Session session;
-  session.id = session_id_of(random_number(), random_number());
-  session.name = check_session_name;
-  session.ttl_ms = ttl_ms;
-  session.deletes_keys = true;
-  session.has_health_check = false;
-  session.node = self;
-  return session;
 }
 
 // A check that `former` had already keeps its health. A new TTL check with a status comes with its session, or whoever watches
@@ -132,6 +122,30 @@ Registry::Planned plan_to_add(const state::Store& store, std::vector<Instance> w
   return std::optional(std::move(change));
 }
 
+Registry::Planned plan_to_redefine(std::vector<Instance> found, NodeId self,
+                                   const std::vector<Registry::Definition>& wanted,
+                                   Registry::CheckIds former) {
+  if (found.empty() && wanted.empty()) return std::nullopt;
+  std::map<std::string, Instance> by_id;
+  for (const Instance& instance : found) by_id[instance.service.id] = instance;
+  Change change{std::move(found), {}};
+  for (const auto& [service, checks] : wanted) {
+    const Instance& known = by_id[service.id];
+    Instance& next = change.after.emplace_back();
+    next.member = self;
+    next.service = service;
+    // The empty store lets a check move from one service to another.
+    if (auto put = put_checks(next, known, state::Store(), checks, self, change.new_sessions); !put)
+      return tl::unexpected(put.error());
+    for (std::size_t i = 0; i < known.states.size(); ++i) {
+      const Check& check = known.service.checks[i];
+      if (!next.place_of_check(check.id) && std::ranges::count(former[service.id], check.id) == 0)
+        next.put_check(check, known.states[i]);
+    }
+  }
+  return std::optional(std::move(change));
+}
+
 Registry::Planned plan_to_remove(const state::Store&, std::vector<Instance> found) {
   if (found.empty()) return std::nullopt;
   return Change{std::move(found), {}};
@@ -168,8 +182,20 @@ std::optional<Reported> reported_in(const state::Store& store, std::vector<Insta
 
 }  // namespace
 
+Session session_of_check(std::uint64_t ttl_ms, NodeId self) {
+  Session session;
+  session.id = session_id_of(random_number(), random_number());
+  session.name = check_session_name;
+  session.ttl_ms = ttl_ms;
+  session.deletes_keys = true;
+  session.has_health_check = false;
+  session.node = self;
+  return session;
+}
+
 void Registry::change(Task task, Done done) {
-  if (const auto outdated = task.needs_level_4 ? service_.store()->outdated_member() : std::nullopt)
+  if (const auto outdated =
+          task.needs_level_4 ? service_.store()->member_below(state::configs_level) : std::nullopt)
     return done(refused(ErrorCode::version,
                         "node " + std::to_string(number(*outdated)) +
                             " runs an older release, without HTTPS checks, gRPC checks and external services",
@@ -266,6 +292,24 @@ void Registry::remove(std::string service_id, bool is_forced, std::string_view c
   };
   change({grant, place_of_service(std::move(service_id), client, is_forced), std::move(plan)},
          std::move(done));
+}
+
+void Registry::redefine(std::vector<Definition> wanted, CheckIds former, Cost size, Done done) {
+  for (const Definition& definition : wanted) former.try_emplace(definition.service.id);
+  auto places = [former, self = self()](const state::Store& store) {
+    std::vector<Place> all;
+    for (const auto& [id, checks] : former) {
+      for (Place& place : places_of_service(store, id)) {
+        if (place.member == self) all.push_back(std::move(place));
+      }
+    }
+    return all;
+  };
+  auto plan = [wanted = std::move(wanted), former = std::move(former), self = self()](
+                  const state::Store&, std::vector<Instance> found) {
+    return plan_to_redefine(std::move(found), self, wanted, former);
+  };
+  change({own_work, std::move(places), std::move(plan), size}, std::move(done));
 }
 
 void Registry::remove_at(const Place& place, Done done) {

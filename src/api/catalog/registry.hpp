@@ -8,6 +8,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -22,6 +23,12 @@
 #include "service/store_service.hpp"
 
 namespace bellwether::catalog {
+
+struct Host;
+struct HostState;
+
+// Returns a new session that can hold the report of a TTL check (SV4).
+Session session_of_check(std::uint64_t ttl_ms, NodeId self);
 
 class Registry {
  public:
@@ -46,6 +53,12 @@ class Registry {
     std::optional<Service> service;
     std::vector<ExternalCheck> checks;
   };
+  struct Definition {
+    Service service;
+    std::vector<NewCheck> checks;
+  };
+  // This map has the ids of services, each with the ids of some of its checks.
+  using CheckIds = std::map<std::string, std::vector<std::string>>;
   // Gets false if there is no such service or check.
   using Done = std::function<void(const tl::expected<bool, ErrorAnswer>&)>;
   // Has nullopt if what should be changed is not there.
@@ -63,6 +76,9 @@ class Registry {
   // instance itself leaves that of another one alone, unless `is_forced` or the same client has registered it (SV9).
   void remove(std::string service_id, bool is_forced, std::string_view client, const service::GrantPtr& grant,
               Done done);
+  // Replaces the services and checks of `former` at this member with `wanted`, in one transaction. A check that stays
+  // keeps its health, and so does one that a client has added. The caller ensures that no two checks have the same id.
+  void redefine(std::vector<Definition> wanted, CheckIds former, Cost size, Done done);
   void remove_at(const Place& place, Done done);
   // Adds a check to a service, or to this member if the id is empty. The check has the caller's address.
   void add_check(std::string service_id, NewCheck check, Cost size, const service::GrantPtr& grant,
@@ -83,6 +99,16 @@ class Registry {
   void remove_external_check(NodeId node, const std::string& id, const service::GrantPtr& grant, Done done);
   void remove_external_node(NodeId node, const service::GrantPtr& grant, Done done);
 
+  // These three serve the agent of a host (AG9), and are defined in host_registry.cpp. An empty address matches any
+  // agent. `size` is that of the state.
+  // Makes the catalog equal to the state, and then lets the host's check pass.
+  void announce_host(HostState state, Cost size, const service::GrantPtr& grant, Done done);
+  // Gets false if the host is unknown or critical.
+  void renew_host(const std::string& name, const std::string& address, const service::GrantPtr& grant,
+                  Done done);
+  void remove_host(const std::string& name, const std::string& address, const service::GrantPtr& grant,
+                   Done done);
+
   const UnwrittenOutputs& unwritten_outputs() const { return unwritten_outputs_; }
 
  private:
@@ -100,6 +126,13 @@ class Registry {
   };
   using OnSession = std::function<void(const tl::expected<SessionId, ErrorAnswer>&)>;
 
+  using OnHost = std::function<void(const std::optional<Host>&)>;
+
+  // Calls `use` if the grant and the address allow a call about the host, and else `failed`.
+  void look_up_host(const std::string& name, const std::string& address, const service::GrantPtr& grant,
+                    Done failed, OnHost use);
+  void change_until_equal(const std::shared_ptr<const Task>& task, Done done, std::size_t steps_left);
+  void revive_host(const Host& host, Done done);
   void change(Task task, Done done);
   void attempt(const std::shared_ptr<const Task>& task, Done done, int tries);
   // Opens the new sessions of the edit from the one at `opened` on, and then runs its transaction.

@@ -25,17 +25,23 @@ void RollCall::tick(Clock::time_point now) {
     for (const MemberStatus& member : status->members) fellows_.insert(member.id);
   }
   if (!leads_majority(*status)) return leads_since_.reset();
-  if (!leads_since_) leads_since_ = now;
+  if (!leads_since_) {
+    leads_since_ = now;
+    critical_since_.clear();
+  }
   Roll roll =
       roll_of(*status, std::chrono::duration_cast<std::chrono::milliseconds>(now - *leads_since_), fellows_);
-  if (is_searching_ || (roll == roll_ && now < next_search_)) return;
+  const Revision nodes_index = service_.store()->snapshot().index_of(range_of_members());
+  if (is_searching_ || (roll == roll_ && nodes_index == nodes_index_ && now < next_search_)) return;
+  nodes_index_ = nodes_index;
   is_searching_ = true;
   roll_ = roll;
   next_search_ = now + search_every;
-  auto go_on = [weak = weak_from_this(), since = leads_since_](const auto& chores) {
+  auto go_on = [weak = weak_from_this(), since = leads_since_, now](const auto& chores) {
     const auto self = weak.lock();
     if (!self) return;
     self->is_searching_ = false;
+    if (chores && self->leads_since_ == since) self->remove_dead_hosts(chores->critical_hosts, now);
     if (!chores || chores->is_empty()) return;
     self->next_search_ = {};
     if (self->leads_since_ == since) self->carry_out(*chores);
@@ -44,6 +50,16 @@ void RollCall::tick(Clock::time_point now) {
       service::StoreService::Freshness::present, service::own_work, access::Right::token, size_of_chores,
       [roll = std::move(roll)](const state::Store& store) { return chores_in(store, roll); },
       std::move(go_on));
+}
+
+void RollCall::remove_dead_hosts(const std::set<NodeId>& critical_hosts, Clock::time_point now) {
+  std::erase_if(critical_since_, [&](const auto& known) { return !critical_hosts.contains(known.first); });
+  std::size_t removals = 0;
+  for (const NodeId host : critical_hosts) {
+    const Clock::time_point since = critical_since_.try_emplace(host, now).first->second;
+    if (now - since >= host_removed_after && removals++ < Chores::of_a_kind_max)
+      registry_.remove_external_node(host, service::own_work, [](const auto&) {});
+  }
 }
 
 // A chore that fails here is found again by the next search.
@@ -61,7 +77,7 @@ void RollCall::carry_out(const Chores& chores) {
     store.run(command::End{session}, service::own_work, [&service = service_, session](const auto& outcome) {
       if (outcome && outcome->verdict == Outcome::Verdict::done)
         service.warn("session " + to_string(session) +
-                     " is invalidated: it has no TTL, and its member is dead or removed");
+                     " is invalidated: it has no TTL, and its member or host is dead or removed");
     });
   }
   for (const Place& place : chores.to_remove) registry_.remove_at(place, ignore);

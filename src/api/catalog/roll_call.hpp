@@ -3,6 +3,7 @@
 #pragma once
 
 #include <chrono>
+#include <map>
 #include <memory>
 #include <optional>
 #include <set>
@@ -24,14 +25,18 @@ class RollCall : public std::enable_shared_from_this<RollCall> {
 
  private:
   void carry_out(const Chores& chores);
+  void remove_dead_hosts(const std::set<NodeId>& critical_hosts, Clock::time_point now);
 
   service::Service& service_;
   Registry registry_;
   // All members that there have been since this process has had a vote.
   std::set<NodeId> fellows_;
   std::optional<Clock::time_point> leads_since_;
-  // The store is searched when the roll has changed, while chores are left, and otherwise now and then.
+  // These times count only within one unbroken leadership.
+  std::map<NodeId, Clock::time_point> critical_since_;
+  // The store is searched when the roll or a node's record has changed, while chores are left, and otherwise now and then.
   Roll roll_;
+  Revision nodes_index_ = 0;
   Clock::time_point next_search_;
   bool is_searching_ = false;
 };

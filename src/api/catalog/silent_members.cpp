@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "api/catalog/hosts.hpp"
 #include "api/catalog/members.hpp"
 
 namespace bellwether::catalog {
@@ -58,9 +59,14 @@ Chores chores_in(const state::Store& store, const Roll& roll) {
   for (const NodeId member : members_marked_failed(store)) {
     if (roll.heard.contains(member) || !roll.members.contains(member)) chores.to_unmark.push_back(member);
   }
+  std::set<NodeId> living_hosts;
+  visit_hosts(store, [&](const Host& host) {
+    (host.is_alive() ? living_hosts : chores.critical_hosts).insert(host.id);
+  });
   store.sessions().visit_sessions([&](const Session& session) {
     if (!ends_with_its_member(session) || chores.to_end.size() == Chores::of_a_kind_max) return;
-    if (roll.dead.contains(session.node) || roll.removed.contains(session.node))
+    const bool has_lost_host = is_external(session.node) && !living_hosts.contains(session.node);
+    if (has_lost_host || roll.dead.contains(session.node) || roll.removed.contains(session.node))
       chores.to_end.push_back(session.id);
   });
   KeyRange all = range_of_all();

@@ -16,6 +16,9 @@ namespace bellwether::catalog {
 // that time.
 constexpr std::chrono::minutes dead_after{5};
 
+// A host is removed when it has been critical for so long, as in Consul (docs/internals/agent.md, AG10).
+constexpr std::chrono::hours host_removed_after{72};
+
 // The members as their leader sees them.
 struct Roll {
   std::set<NodeId> members;
@@ -42,6 +45,8 @@ struct Chores {
   std::vector<NodeId> to_unmark;
   std::vector<SessionId> to_end;
   std::vector<Place> to_remove;
+  // This list is complete, and is no chore by itself.
+  std::set<NodeId> critical_hosts;
 
   bool is_empty() const {
     return to_mark_failed.empty() && to_unmark.empty() && to_end.empty() && to_remove.empty();

@@ -53,6 +53,9 @@ constexpr auto names_of_calls = std::to_array<std::string_view>({
     "GET /v1/health/service/",
     "GET /v1/status/leader",
     "GET /v1/status/peers",
+    "PUT /v1/hosts/",
+    "DELETE /v1/hosts/",
+    "GET /v1/hosts",
     "GET /v1/services",
     "GET /v1/locks",
     "GET /v1/leases",
@@ -84,10 +87,10 @@ std::string CallNames::route_of(http::Method method, const http::Target& target)
 }
 
 const CallNames::Call* CallNames::find(http::Method method, const http::Target& target) const {
-  // Only the calls for keys share a path. Of the others, old clients send some as a GET that are a PUT.
-  const bool is_for_keys = target.path.starts_with("/v1/kv/");
+  // Only the calls for keys and hosts share a path. Of the others, old clients send some as a GET that are a PUT.
+  const bool shares_path = target.path.starts_with("/v1/kv/") || target.path.starts_with("/v1/hosts/");
   const auto call = std::ranges::find_if(calls_, [&](const Call& one) {
-    if (is_for_keys && one.method != word_for(method)) return false;
+    if (shares_path && one.method != word_for(method)) return false;
     const bool has_path =
         one.path.ends_with('/') ? target.path.starts_with(one.path) : target.path == one.path;
     return has_path && (one.parameter.empty() || http::query_value(target.query, one.parameter));

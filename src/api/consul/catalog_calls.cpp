@@ -1,5 +1,6 @@
 #include "api/consul/catalog_calls.hpp"
 
+#include <algorithm>
 #include <optional>
 #include <string>
 #include <utility>
@@ -34,6 +35,32 @@ class CatalogQuestion : public Question {
     if (view_.reads == View::Reads::service_and_members) ranges.push_back(catalog::range_of_members());
     return ranges;
   }
+  // The watch covers all nodes, but only those with an instance of the service count for the index (AG13).
+  Revision index(const state::Store& store) const override {
+    if (!is_about_one_service()) return Question::index(store);
+    const bool shows_health = view_.reads == View::Reads::service_and_members;
+    const bool shows_nodes = view_.items == View::Items::catalog_entries || !view_.node_meta.empty();
+    Revision greatest = store.index_of(catalog::range_of_spellings(view_.service));
+    for (const KeyRange& range : listed(store)) {
+      greatest = std::max(greatest, store.index_of(range));
+      if (!shows_health && !shows_nodes) continue;
+      for (const NodeId node : catalog::nodes_in(store, range)) {
+        const KeyRange shown =
+            shows_health ? catalog::range_of_node(node) : catalog::range_of_external_node(node);
+        greatest = std::max(greatest, store.index_of(shown));
+      }
+    }
+    return greatest;
+  }
+  Cost size_of_index(const state::Store& store) const override {
+    // Each node takes a search of the tree.
+    constexpr std::uint64_t search_factor = 4;
+    Cost cost{.records = 1};
+    if (!is_about_one_service()) return cost;
+    for (const KeyRange& range : listed(store))
+      cost.records += search_factor * catalog::size_of(store, range).records;
+    return cost;
+  }
   bool lists_members() const override {
     return view_.reads == View::Reads::nodes || http::is_same_word(view_.service, own_service_name);
   }
@@ -55,6 +82,10 @@ class CatalogQuestion : public Question {
   }
 
  private:
+  bool is_about_one_service() const {
+    return (view_.reads == View::Reads::service || view_.reads == View::Reads::service_and_members) &&
+           !lists_members();
+  }
   std::vector<KeyRange> listed(const state::Store& store) const {
     if (view_.reads == View::Reads::nothing) return {};
     if (view_.reads == View::Reads::nodes) return {catalog::range_of_members()};

@@ -325,6 +325,7 @@ bool Sight::shows(NodeId node) const {
 
 bool Sight::take(const std::function<bool(const Instance&)>& visit) {
   const auto show = [&](Instance& instance) {
+    if (instance.member == catalog::own_host_id) instance.service.external_node = nodes.own_host_name();
     for (std::size_t i = 0; i < instance.states.size(); ++i) {
       catalog::Finding& finding = instance.states[i].finding;
       with_output ? unwritten.apply(instance.member, instance.service.checks[i].id, finding)

@@ -90,7 +90,8 @@ service::ShownAddresses addresses_for(service::Service& service, const http::Req
 bool FrontEnd::has(std::string_view path) const {
   return path.starts_with(keys_path) || SessionCalls::has(path) || path == txn_path || path == leader_path ||
          path == peers_path || path.starts_with("/v1/agent/") || path.starts_with("/v1/catalog/") ||
-         path.starts_with("/v1/health/") || is_overview(path) || is_call_not_built(path);
+         path.starts_with("/v1/health/") || is_overview(path) || HostCalls::has(path) ||
+         is_call_not_built(path);
 }
 
 Subscription FrontEnd::answer(const http::Request& request, asio::any_io_executor executor,
@@ -110,6 +111,7 @@ Subscription FrontEnd::answer(const http::Request& request, asio::any_io_executo
   if (service_.store() == nullptr) {
     return done(refuse(500, "No cluster leader: this node has not joined a cluster yet")), nullptr;
   }
+  if (HostCalls::has(target.path)) return hosts_.answer(request, target, std::move(done)), nullptr;
   if (SessionCalls::has(target.path))
     return sessions_.answer(request, target, std::move(executor), std::move(done));
   if (target.path.starts_with(keys_path))
@@ -231,20 +233,24 @@ http::Response FrontEnd::peers(const http::Request& request) {
 // Go's client reads a map of maps, and `consul lock` begins with this call. Patroni looks here for the shortest TTL, in nanoseconds.
 http::Response FrontEnd::self() {
   const Nodes nodes(service_);
+  const bool is_member = nodes.self() != catalog::own_host_id;
   JsonWriter writer;
   writer.open_object()
       .open_object("Config")
       .word("Datacenter", nodes.datacenter())
       .word("PrimaryDatacenter", nodes.datacenter());
-  writer.word("NodeName", name_of_node(nodes.self())).word("NodeID", nodes.uuid_of(nodes.self()));
-  writer.word("Revision", "bellwether").flag("Server", true);
+  writer.text("NodeName", nodes.name_of(nodes.self())).word("NodeID", nodes.uuid_of(nodes.self()));
+  writer.word("Revision", "bellwether").flag("Server", is_member);
   writer.number("SessionTTLMin",
                 static_cast<std::uint64_t>(std::chrono::nanoseconds(sessions_.ttl_min()).count()));
   writer.word("Version", "1.15.0").close_object();
   writer.raw("Member", nodes.member_json_of(nodes.self()));
   const MemberStatus* member = nodes.find(nodes.self());
   const auto leading = std::ranges::find(nodes.all(), true, &MemberStatus::leads);
-  writer.open_object("Stats").open_object("consul").word("server", "true").word("known_datacenters", "1");
+  writer.open_object("Stats")
+      .open_object("consul")
+      .word("server", is_member ? "true" : "false")
+      .word("known_datacenters", "1");
   writer.word("leader", member != nullptr && member->leads ? "true" : "false");
   writer.text("leader_addr", leading == nodes.all().end() ? "" : leading->address)
       .close_object()

@@ -14,9 +14,11 @@
 #include <utility>
 
 #include "access/grant.hpp"
+#include "api/catalog/hosts.hpp"
 #include "api/consul/agent_calls.hpp"
 #include "api/consul/answer.hpp"
 #include "api/consul/call_names.hpp"
+#include "api/consul/host_calls.hpp"
 #include "api/consul/kv_query.hpp"
 #include "api/consul/session_calls.hpp"
 #include "api/http/calls.hpp"
@@ -35,7 +37,14 @@ class FrontEnd : public http::FrontEnd {
   // `ttl_min`: no session may promise to renew more often. `dns` is where this node answers DNS, if it does.
   FrontEnd(service::Service& service, std::chrono::milliseconds ttl_min,
            std::optional<transport::HostAndPort> dns = {})
-      : service_(service), sessions_(service, ttl_min), agent_(service), dns_(std::move(dns)) {}
+      : service_(service),
+        sessions_(service, ttl_min),
+        agent_(service),
+        hosts_(service, ttl_min),
+        dns_(std::move(dns)) {}
+
+  // An agent shows what it has heard from a member.
+  void set_ttl_min(std::chrono::milliseconds ttl_min) { sessions_.set_ttl_min(ttl_min); }
 
   bool has(std::string_view path) const override;
   Subscription answer(const http::Request& request, asio::any_io_executor executor, OnResponse done) override;
@@ -43,6 +52,9 @@ class FrontEnd : public http::FrontEnd {
     return names_.route_of(request.method, http::target_of(request));
   }
   access::Right right_for(std::string_view) const override { return access::Right::token; }
+  std::size_t body_bytes_max(std::string_view path) const override {
+    return HostCalls::has(path) ? catalog::host_bytes_max : http::limits::body_bytes_max;
+  }
   void reword(const http::Request& request, http::Refusal& refusal) const override;
 
  private:
@@ -60,6 +72,7 @@ class FrontEnd : public http::FrontEnd {
   const CallNames names_;
   SessionCalls sessions_;
   AgentCalls agent_;
+  HostCalls hosts_;
   const std::optional<transport::HostAndPort> dns_;
 };
 

@@ -45,7 +45,8 @@ std::string MemberHealth::checks_json(const Instance& instance, bool with_serf_h
   if (with_serf_health && (serf_health == Health::passing || fails_with_member(instance)))
     checks.add(member_check_json(instance.member, serf_health));
   for (const Instance* owner : {&checks_.of(instance.member), &instance}) {
-    for (std::size_t i = 0; i < owner->states.size(); ++i) checks.add(check_json(*owner, i));
+    for (std::size_t i = 0; i < owner->states.size(); ++i)
+      checks.add(check_json(*owner, i, name_of_node(instance)));
   }
   return checks.take();
 }

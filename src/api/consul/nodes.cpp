@@ -4,6 +4,7 @@
 #include <utility>
 #include <variant>
 
+#include "api/catalog/hosts.hpp"
 #include "api/consul/json_text.hpp"
 #include "api/http/request.hpp"
 #include "base/hex.hpp"
@@ -13,8 +14,8 @@ namespace bellwether::consul {
 std::string name_of_node(NodeId id) { return "node-" + std::to_string(number(id)); }
 
 std::string name_of_node(const catalog::Instance& instance) {
-  return catalog::is_external(instance.member) ? instance.service.external_node
-                                               : name_of_node(instance.member);
+  const std::string& name = instance.service.external_node;
+  return name.empty() ? name_of_node(instance.member) : name;
 }
 
 Nodes::Nodes(service::Service& service) : datacenter_(service.datacenter()) {
@@ -31,6 +32,16 @@ Nodes Nodes::with_external(const state::Store& store) const {
 const catalog::Instance& Nodes::external(NodeId id) const {
   static const catalog::Instance none;
   return records_ && catalog::is_external(id) ? records_->of(id) : none;
+}
+
+std::string Nodes::own_host_name() const {
+  const MemberStatus* host = find(catalog::own_host_id);
+  return host == nullptr ? std::string() : host->name;
+}
+
+std::string Nodes::name_of(NodeId id) const {
+  if (catalog::is_external(id)) return external(id).service.external_node;
+  return id == catalog::own_host_id ? own_host_name() : name_of_node(id);
 }
 
 const MemberStatus* Nodes::find(NodeId id) const {
@@ -56,6 +67,7 @@ transport::HostAndPort Nodes::address_of(NodeId id) const {
 
 std::string Nodes::uuid_of(NodeId id) const {
   if (catalog::is_external(id)) return external(id).service.external_uuid;
+  if (id == catalog::own_host_id) return catalog::uuid_of_host(own_host_name());
   constexpr std::size_t member_digits = 8;
   constexpr std::size_t cluster_digits = 24;
   std::string uuid = hex_of(number(id), member_digits) + status_.cluster.substr(0, cluster_digits);
@@ -82,7 +94,7 @@ std::string Nodes::json_of(NodeId id) const {
   const catalog::Instance& record = external(id);
   JsonWriter writer;
   writer.open_object().text("ID", uuid_of(id));
-  writer.text("Node", catalog::is_external(id) ? record.service.external_node : name_of_node(id));
+  writer.text("Node", name_of(id));
   writer.text("Address", host_of(id)).word("Datacenter", datacenter_);
   writer.raw("TaggedAddresses", tagged_addresses_json_of(id)).raw("Meta", json_of_texts(meta_of(id)));
   writer.number("CreateIndex", std::max<Revision>(record.created, 1));
@@ -96,9 +108,10 @@ std::string Nodes::member_json_of(NodeId id) const {
   constexpr int failed = 4;
   const MemberStatus* member = find(id);
   JsonWriter writer;
-  writer.open_object().word("Name", name_of_node(id)).text("Addr", host_of(id)).number("Port", port_of(id));
+  writer.open_object().text("Name", name_of(id)).text("Addr", host_of(id)).number("Port", port_of(id));
   // Nomad takes what precedes the colon in `build` for the version, and derives the features from it.
-  writer.open_object("Tags").word("role", "consul").word("dc", datacenter_).word("segment", "");
+  writer.open_object("Tags").word("role", id == catalog::own_host_id ? "node" : "consul");
+  writer.word("dc", datacenter_).word("segment", "");
   writer.word("build", "1.15.0:bellwether").word("vsn", "2").close_object();
   writer.number("Status", member != nullptr && hears(*member) ? alive : failed);
   writer.number("ProtocolMin", 1).number("ProtocolMax", 5).number("ProtocolCur", 2);

@@ -28,6 +28,9 @@ class Nodes {
 
   const std::string& datacenter() const { return datacenter_; }
   NodeId self() const { return status_.id; }
+  // Returns the name of the host if these are the nodes of an agent, and an empty string at a member.
+  std::string own_host_name() const;
+  std::string name_of(NodeId id) const;
   bool has_leader() const { return status_.leader.has_value(); }
   const std::vector<MemberStatus>& all() const { return status_.members; }
   const MemberStatus* find(NodeId id) const;                 // null: it is no member any more

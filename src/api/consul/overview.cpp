@@ -1,5 +1,6 @@
 #include "api/consul/overview.hpp"
 
+#include <algorithm>
 #include <charconv>
 #include <cstddef>
 #include <string>
@@ -7,6 +8,7 @@
 #include <vector>
 
 #include "api/catalog/catalog.hpp"
+#include "api/catalog/hosts.hpp"
 #include "api/consul/json_text.hpp"
 #include "api/consul/kv_answers.hpp"
 #include "api/consul/member_health.hpp"
@@ -19,6 +21,7 @@ namespace bellwether::consul {
 namespace {
 
 constexpr std::string_view services_path = "/v1/services";
+constexpr std::string_view hosts_path = "/v1/hosts";
 constexpr std::string_view locks_path = "/v1/locks";
 constexpr std::string_view leases_path = "/v1/leases";
 constexpr std::size_t usual_limit = 1'000;
@@ -49,6 +52,7 @@ std::string service_at_a_glance(const catalog::Instance& instance, const Nodes& 
   writer.open_object().text("name", instance.service.name).text("id", instance.service.id);
   writer.number("member", number(catalog::is_external(instance.member) ? nobody : instance.member))
       .text("address", address_of(instance, nodes));
+  if (catalog::is_external(instance.member)) writer.text("node", instance.service.external_node);
   writer.word("health", name_of(health.of(instance))).open_list("problems");
   for (const std::string& problem : health.problems_of(instance)) {
     if (with_output) writer.item(problem.substr(0, shown_bytes_max));
@@ -69,6 +73,33 @@ Answer services(const state::Store& store, const Nodes& nodes, std::size_t limit
     return has_more && left > 0;
   };
   return counted("services", catalog::count_services(store), std::move(fill));
+}
+
+// Critical hosts come first, so that a limit does not hide them.
+Answer hosts(const state::Store& store, std::size_t limit, const service::GrantPtr& /*grant*/) {
+  std::vector<catalog::Host> all;
+  catalog::visit_hosts(store, [&](const catalog::Host& host) { all.push_back(host); });
+  std::ranges::sort(all, {}, [](const catalog::Host& host) {
+    return std::pair<bool, std::string_view>(host.is_alive(), host.name);
+  });
+  const std::size_t count = all.size();
+  all.resize(std::min(count, limit));
+  std::size_t kept_bytes = 0;
+  for (const catalog::Host& host : all) kept_bytes += sizeof host + host.name.size() + host.address.size();
+  auto fill = [store, all = std::move(all), told = std::size_t{0}](Piece& piece) mutable {
+    for (; told < all.size() && !piece.is_full(); ++told) {
+      const catalog::Host& host = all[told];
+      JsonWriter writer;
+      writer.open_object().text("name", host.name).text("address", host.address);
+      writer.word("health", host.is_alive() ? "passing" : "critical");
+      writer.number("services", catalog::count_services_at_external_node(store, host.id));
+      piece.add(text_of(writer.close_object()));
+    }
+    return told < all.size();
+  };
+  Answer answer = counted("hosts", count, std::move(fill));
+  answer.kept_bytes = kept_bytes;
+  return answer;
 }
 
 std::string lock_at_a_glance(const state::Store& store, const std::string& key) {
@@ -137,20 +168,23 @@ Answer leases(const state::Store& store, std::size_t limit, const service::Grant
 }  // namespace
 
 bool is_overview(std::string_view path) {
-  return path == services_path || path == locks_path || path == leases_path;
+  return path == services_path || path == hosts_path || path == locks_path || path == leases_path;
 }
 
 void answer_overview(service::Service& service, const http::Target& target, const service::GrantPtr& grant,
                      Reply done) {
   using Freshness = service::StoreService::Freshness;
   const bool is_of_services = target.path == services_path;
+  const bool is_of_hosts = target.path == hosts_path;
+  const auto other_list = target.path == leases_path ? leases : locks;
   // Nobody counts the locks, but there are no more of them than keys.
-  const auto size = [is_of_services](const state::Store& store) {
+  const auto size = [is_of_services, is_of_hosts](const state::Store& store) {
+    if (is_of_hosts) return catalog::size_of(store, catalog::range_of_members());
     return catalog::size_of(store, is_of_services ? catalog::range_of_all() : keys_with_prefix("")) +
            Cost{.records = store.sessions().size()};
   };
-  auto look = [is_of_services, list = target.path == leases_path ? leases : locks,
-               limit = limit_in(target.query), nodes = Nodes(service), grant](const state::Store& store) {
+  auto look = [is_of_services, list = is_of_hosts ? hosts : other_list, limit = limit_in(target.query),
+               nodes = Nodes(service), grant](const state::Store& store) {
     Answer answer = is_of_services
                         ? services(store, nodes.with_external(store), limit, service::may_see_outputs(grant))
                         : list(store, limit, grant);

@@ -57,7 +57,8 @@ class Reading : public std::enable_shared_from_this<Reading> {
   void answer(Freshness freshness);
 
  private:
-  void wait(const std::vector<KeyRange>& ranges);
+  // Returns false if the reading was waiting already.
+  bool begin_to_wait(const std::vector<KeyRange>& ranges);
   void set_timer(std::chrono::steady_clock::time_point end);
   void look_again();
   void fail(const ErrorAnswer& why);
@@ -81,6 +82,9 @@ class Reading : public std::enable_shared_from_this<Reading> {
   std::vector<Subscription> watches_;
   Subscription contact_;
   bool is_late_ = false;
+  // While a worker computes the index, further changes only ask for one more look.
+  bool is_looking_ = false;
+  bool has_missed_change_ = false;
 };
 
 void Reading::end_if_cluster_is_lost() {
@@ -105,23 +109,32 @@ Reading::Freshness Reading::freshness_at_timeout() const {
 void Reading::look(Freshness freshness) {
   auto unchanged_ranges = [question = question_, known = manner_.index,
                            members = members_index()](const state::Store& store) {
-    return question->index(store) + members <= known ? question->ranges(store) : std::vector<KeyRange>();
+    const bool is_unchanged = question->index(store) + members <= known;
+    return std::pair(is_unchanged ? question->ranges(store) : std::vector<KeyRange>(), store.revision());
   };
-  auto judge = [self = shared_from_this()](const auto& unchanged) {
+  auto judge = [self = shared_from_this(), was_late = is_late_](const auto& seen) {
+    self->is_looking_ = false;
     if (!self->done_) return;
-    if (!unchanged) return self->fail(unchanged.error());
-    const bool is_over = self->is_late_ || self->service_.store()->is_ending();
-    unchanged->empty() || is_over ? self->answer(Freshness::present) : self->wait(*unchanged);
+    if (!seen) return self->fail(seen.error());
+    const auto& [unchanged, revision] = *seen;
+    service::StoreService& store = *self->service_.store();
+    if (unchanged.empty() || was_late || store.is_ending()) return self->answer(Freshness::present);
+    // No watch has reported what changed while a worker made the first look.
+    const bool is_outdated = self->begin_to_wait(unchanged) && store.snapshot().revision() != revision;
+    if (std::exchange(self->has_missed_change_, false) || is_outdated) self->look_again();
   };
   if (watches_.empty()) freshness = unless_behind(freshness);
-  service_.store()->ask(freshness, grant_, question_->need(), service::StoreService::glance,
-                        std::move(unchanged_ranges), std::move(judge));
+  is_looking_ = true;
+  service_.store()->ask(
+      freshness, grant_, question_->need(),
+      [question = question_](const state::Store& store) { return question->size_of_index(store); },
+      std::move(unchanged_ranges), std::move(judge));
 }
 
 // The first look was as fresh as the client wants it. Every later state of this member's own store is newer still, so the query
 // needs no further round to the leader.
-void Reading::wait(const std::vector<KeyRange>& ranges) {
-  if (!watches_.empty()) return;
+bool Reading::begin_to_wait(const std::vector<KeyRange>& ranges) {
+  if (!watches_.empty()) return false;
   const auto changed = [weak = weak_from_this()] {
     if (const auto self = weak.lock()) self->look_again();
   };
@@ -135,6 +148,7 @@ void Reading::wait(const std::vector<KeyRange>& ranges) {
     if (left.count() > 0) longest = std::min<std::chrono::nanoseconds>(longest, left);
   }
   set_timer(std::chrono::steady_clock::now() + longest);
+  return true;
 }
 
 void Reading::set_timer(std::chrono::steady_clock::time_point end) {
@@ -150,6 +164,11 @@ void Reading::set_timer(std::chrono::steady_clock::time_point end) {
 }
 
 void Reading::look_again() {
+  // The last look of a late query may wait for a leader, and must not delay the response of a member that stops.
+  if (is_looking_ && !service_.store()->is_ending()) {
+    has_missed_change_ = true;
+    return;
+  }
   const StepName waker = StepName::current();
   name_.begin();
   look(is_late_ && !service_.store()->is_ending() ? freshness_at_timeout() : Freshness::present);

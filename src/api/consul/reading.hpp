@@ -17,7 +17,8 @@
 
 namespace bellwether::consul {
 
-// A client's question to the store. Its const functions may run on any thread, and all but answer() take logarithmic time.
+// A client's question to the store. Its const functions may run on any thread, and all but index() and answer() take
+// logarithmic time.
 class Question {
  public:
   virtual ~Question() = default;
@@ -27,6 +28,7 @@ class Question {
   virtual std::vector<KeyRange> ranges(const state::Store& store) const = 0;
   // Returns the greatest index of the ranges, unless the question knows better.
   virtual Revision index(const state::Store& store) const;
+  virtual Cost size_of_index(const state::Store&) const { return {.records = 1}; }
   // Returns true if the answer also changes with the membership, which is not in the store (SV8).
   virtual bool lists_members() const { return false; }
   // Copies what the answer needs beside the store. This is called once, right before size() and answer().

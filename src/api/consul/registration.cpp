@@ -37,6 +37,8 @@ constexpr std::size_t node_meta_bytes_max = 8 * 1024;
 constexpr std::size_t external_checks_max = 32;
 // A service may have as many tags, and a check as many headers, as fit into the body.
 constexpr std::size_t registered_values_max = JsonBounds::any;
+// This allows a host 500 names and values for each of its services.
+constexpr std::size_t host_values_max = 500 * catalog::host_services_max;
 
 // Reads the fields of one object. The first complaint is kept, for this object and those inside it.
 class ObjectReader {
@@ -271,13 +273,10 @@ catalog::Service service_in(const ObjectReader& fields, const char* name_field,
   return service;
 }
 
-// The names of members are reserved, including those of members that may join later.
 std::string external_name_in(const ObjectReader& fields) {
-  constexpr std::string_view prefix = "node-";
   std::string name = fields.name("Node");
   if (name.empty()) fields.complain("Must provide node");
-  if (http::is_same_word(name.substr(0, prefix.size()), prefix) &&
-      name.find_first_not_of("0123456789", prefix.size()) == std::string::npos)
+  if (is_name_of_member(name))
     fields.complain(
         "the name " + name +
         " is reserved for a member: choose another Node, or use /v1/agent/service at that member");
@@ -342,7 +341,55 @@ void add_external_check(const ObjectReader& fields, std::vector<catalog::Registr
   checks.push_back({fields.name("ServiceID"), {std::move(check), finding_in(fields)}});
 }
 
+// An agent derives the id and the name of a check from those of its service, so they may exceed `name_bytes_max`.
+void add_host_checks(const ObjectReader& owner, catalog::Instance& instance) {
+  const Json* checks = owner.find("Checks");
+  if (checks == nullptr) return;
+  if (!checks->is_array()) return owner.complain("Checks is not a list");
+  for (const Json& one : *checks) {
+    const ObjectReader fields = owner.inner(one);
+    Check& check = instance.service.checks.emplace_back();
+    check.kind = Check::Kind::external;
+    check.id = fields.text("CheckID");
+    if (check.id.empty() || check.id.size() > 2 * name_bytes_max)
+      fields.complain("a CheckID has 1 to " + std::to_string(2 * name_bytes_max) + " bytes");
+    check.name = fields.text("Name");
+    check.notes = fields.text("Notes");
+    check.external_type = fields.name("Type");
+    instance.states.push_back({.finding = finding_in(fields).value_or(Finding())});
+  }
+}
+
 }  // namespace
+
+bool is_name_of_member(std::string_view name) {
+  constexpr std::string_view prefix = "node-";
+  return http::is_same_word(name.substr(0, prefix.size()), prefix) &&
+         name.find_first_not_of("0123456789", prefix.size()) == std::string::npos;
+}
+
+std::variant<catalog::HostState, http::Response> read_host(std::string_view body) {
+  Json object;
+  if (auto refusal = parse_body(body, object, host_values_max)) return *std::move(refusal);
+  std::optional<http::Response> complaint;
+  const ObjectReader fields(object, complaint);
+  catalog::HostState host;
+  host.address = fields.name("Address");
+  if (host.address.empty()) fields.complain("Must provide address");
+  add_host_checks(fields, host.instances.emplace_back());
+  if (const Json* services = fields.find("Services")) {
+    if (!services->is_array()) fields.complain("Services is not a list");
+    for (const Json& one : *services) {
+      if (complaint || host.instances.size() > catalog::host_services_max + 1) break;
+      catalog::Instance& instance = host.instances.emplace_back();
+      instance.service = service_in(fields.inner(one), "Service", complaint);
+      add_host_checks(fields.inner(one), instance);
+    }
+  }
+  if (const std::string why = catalog::why_not_storable(host.instances); !why.empty()) fields.complain(why);
+  if (complaint) return *std::move(complaint);
+  return host;
+}
 
 std::variant<ServiceRegistration, http::Response> read_service(std::string_view body) {
   Json object;

@@ -9,16 +9,14 @@
 #include <variant>
 #include <vector>
 
+#include "api/catalog/hosts.hpp"
 #include "api/catalog/registry.hpp"
 #include "api/catalog/service.hpp"
 #include "api/http/response.hpp"
 
 namespace bellwether::consul {
 
-struct ServiceRegistration {
-  catalog::Service service;
-  std::vector<catalog::Registry::NewCheck> checks;
-};
+using ServiceRegistration = catalog::Registry::Definition;
 std::variant<ServiceRegistration, http::Response> read_service(std::string_view body);
 
 struct CheckRegistration {
@@ -37,6 +35,11 @@ struct Deregistration {
 };
 std::variant<Deregistration, http::Response> read_deregistration(const std::string& datacenter,
                                                                  std::string_view body);
+
+// Returns true for a name such as node-7, which belongs to a present or future member.
+bool is_name_of_member(std::string_view name);
+// Reads the body of PUT /v1/hosts/NAME, which host_json() writes. The result lacks the name.
+std::variant<catalog::HostState, http::Response> read_host(std::string_view body);
 
 // Returns lan_ipv4 and lan_ipv6, as far as the stored TaggedAddresses of a service or a node have them.
 std::vector<std::string> lan_addresses_in(std::string_view json);

@@ -62,6 +62,25 @@ std::string shown_json(const ShownCheck& check) {
   return text_of(writer);
 }
 
+// A member refuses zero bytes, but the body of a checked page may have some.
+std::string without_zero_bytes(std::string text) {
+  std::erase(text, '\0');
+  return text;
+}
+
+std::string host_checks_json(const Instance& instance) {
+  JsonList checks;
+  for (std::size_t i = 0; i < instance.states.size(); ++i) {
+    const Check& check = instance.service.checks[i];
+    const catalog::Finding& finding = instance.states[i].finding;
+    JsonWriter writer;
+    writer.open_object().text("CheckID", check.id).text("Name", check.name).word("Type", name_of(check.kind));
+    writer.text("Notes", without_zero_bytes(check.notes)).word("Status", consul::name_of(finding.health));
+    checks.add(text_of(writer.text("Output", without_zero_bytes(finding.output)).close_object()));
+  }
+  return checks.take();
+}
+
 }  // namespace
 
 std::string_view name_of(catalog::Health health) { return names_of_health[static_cast<std::size_t>(health)]; }
@@ -109,19 +128,39 @@ std::string catalog_json(const Instance& instance, const Nodes& nodes) {
 }
 
 std::string check_json(const Instance& instance, std::size_t at) {
-  const Check& check = instance.service.checks[at];
-  const catalog::CheckState& state = instance.states[at];
-  return shown_json({.node = name_of_node(instance),
+  return check_json(instance, at, name_of_node(instance));
+}
+
+std::string check_json(const Instance& owner, std::size_t at, const std::string& node_name) {
+  const Check& check = owner.service.checks[at];
+  const catalog::CheckState& state = owner.states[at];
+  const std::string_view type = check.external_type.empty() ? name_of(check.kind) : check.external_type;
+  return shown_json({.node = node_name,
                      .id = check.id,
                      .name = check.name,
                      .status = name_of(state.finding.health),
                      .notes = check.notes,
                      .output = state.finding.output,
-                     .service = &instance.service,
-                     .type = check.external_type.empty() ? name_of(check.kind) : check.external_type,
+                     .service = &owner.service,
+                     .type = owner.place_of_host_check() == at ? std::string_view() : type,
                      .definition = check.external_definition,
                      .created = state.created,
                      .modified = state.modified});
+}
+
+std::string host_json(const std::string& address, const std::vector<Instance>& instances) {
+  JsonWriter writer;
+  writer.open_object().text("Address", address);
+  JsonList services;
+  for (const Instance& instance : instances) {
+    if (instance.service.name.empty()) {
+      writer.raw("Checks", host_checks_json(instance));
+      continue;
+    }
+    std::string json = service_json(instance);
+    services.add(json.insert(json.size() - 1, R"(,"Checks":)" + host_checks_json(instance)));
+  }
+  return text_of(writer.raw("Services", services.take()).close_object());
 }
 
 std::string member_check_json(NodeId member, catalog::Health health) {

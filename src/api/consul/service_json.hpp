@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "api/catalog/catalog.hpp"
 #include "api/consul/nodes.hpp"
@@ -24,6 +25,10 @@ std::string agent_service_json(const catalog::Instance& instance, const Nodes& n
 std::string catalog_json(const catalog::Instance& instance, const Nodes& nodes);
 std::string check_json(const catalog::Instance& instance, std::size_t check);
 // The check `serfHealth`, which tells whether a member is alive.
+// Returns the same for a check of the instance's node, whose own record may lack the node's name.
+std::string check_json(const catalog::Instance& owner, std::size_t at, const std::string& node_name);
+// Returns the body of PUT /v1/hosts/NAME. The instance without a name has the checks of the host itself.
+std::string host_json(const std::string& address, const std::vector<catalog::Instance>& instances);
 std::string member_check_json(NodeId member, catalog::Health health);
 
 }  // namespace bellwether::consul

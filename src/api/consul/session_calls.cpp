@@ -8,12 +8,15 @@
 #include <vector>
 
 #include "api/catalog/catalog.hpp"
+#include "api/catalog/hosts.hpp"
 #include "api/consul/json_fields.hpp"
 #include "api/consul/json_text.hpp"
 #include "api/consul/kv_answers.hpp"
 #include "api/consul/kv_query.hpp"
 #include "api/consul/nodes.hpp"
 #include "api/consul/reading.hpp"
+#include "api/consul/registration.hpp"
+#include "api/http/query_names.hpp"
 #include "base/random_name.hpp"
 #include "settings/amount.hpp"
 
@@ -35,7 +38,6 @@ constexpr milliseconds lock_delay_max = std::chrono::seconds(60);
 // The leader ends lock delays once in a heartbeat. Patroni asks for 1 ms, which means none, and tries to get its lock only once before
 // it pauses for seconds: at the moment when the last holder's session ends.
 constexpr milliseconds lock_delay_min{100};
-constexpr std::string_view health_check = "serfHealth";
 
 // "15s", or a number of nanoseconds as Go counts them. Such a small one that it cannot be meant that way counts seconds.
 std::optional<milliseconds> lock_delay_in(const Json& object) {
@@ -72,7 +74,7 @@ std::variant<bool, http::Response> health_check_in(const Json& object) {
     if (checks == nullptr) continue;
     has_list = true;
     for (const Json& check : *checks) {
-      if (check != health_check)
+      if (check != catalog::host_check_id)
         return refuse(501, "a session can name the check serfHealth alone; others are not supported");
       is_named = true;
     }
@@ -80,11 +82,18 @@ std::variant<bool, http::Response> health_check_in(const Json& object) {
   return is_named || !has_list;
 }
 
-std::string session_json(const Session& session) {
+// A session stores only the hash of its host's name, and may outlive the host.
+std::string node_name_of(const state::Store& store, const Session& session) {
+  if (!catalog::is_external(session.node)) return name_of_node(session.node);
+  const auto host = catalog::find_host(store, session.node);
+  return host ? host->name : "removed-host";
+}
+
+std::string session_json(const state::Store& store, const Session& session) {
   const std::string_view checks = session.has_health_check ? "[\"serfHealth\"]" : "[]";
   JsonWriter writer;
   writer.open_object().word("ID", to_string(session.id)).text("Name", session.name);
-  writer.word("Node", name_of_node(session.node)).number("LockDelay", session.lock_delay_ms * 1'000'000);
+  writer.text("Node", node_name_of(store, session)).number("LockDelay", session.lock_delay_ms * 1'000'000);
   writer.word("Behavior", session.deletes_keys ? "delete" : "release").text("TTL", session.ttl);
   writer.raw("Checks", checks).raw("NodeChecks", checks).raw("ServiceChecks", "null");
   writer.number("CreateIndex", session.created).number("ModifyIndex", session.created).close_object();
@@ -94,6 +103,8 @@ std::string session_json(const Session& session) {
 http::Response not_found(std::string_view id) {
   return refuse(404, "Session id '" + std::string(id) + "' not found");
 }
+
+http::Response missing_node() { return refuse(500, "Missing node registration"); }
 
 // `list`, `node/NODE` or `info/ID`.
 class SessionQuestion : public Question {
@@ -110,9 +121,8 @@ class SessionQuestion : public Question {
   Answer answer(const state::Store& store) const override {
     std::vector<const Session*> found = find(store.sessions());
     const std::size_t kept_bytes = found.size() * sizeof(void*);
-    auto fill = [kept = store.sessions(), found = std::move(found),
-                 told = std::size_t{0}](Piece& piece) mutable {
-      while (told < found.size() && !piece.is_full()) piece.add(session_json(*found[told++]));
+    auto fill = [store, found = std::move(found), told = std::size_t{0}](Piece& piece) mutable {
+      while (told < found.size() && !piece.is_full()) piece.add(session_json(store, *found[told++]));
       return told < found.size();
     };
     Answer answer = list_answer(std::move(fill));
@@ -133,8 +143,11 @@ class SessionQuestion : public Question {
       if (const Session* session = id ? sessions.find(*id) : nullptr) add(*session);
       return found;
     }
+    const std::string node = http::decoded(call_.substr(call_.find('/') + 1));
+    const NodeId host = catalog::external_id_of(node);
     sessions.visit_sessions([&](const Session& session) {
-      if (call_ == "list" || http::is_same_word(call_, "node/" + name_of_node(session.node))) add(session);
+      if (call_ == "list" || session.node == host || http::is_same_word(node, name_of_node(session.node)))
+        add(session);
     });
     return found;
   }
@@ -182,8 +195,8 @@ std::variant<Session, http::Response> SessionCalls::read_session(std::string_vie
   if (session.name.starts_with('\0')) return refuse(400, "Invalid Name: it begins with a NUL");
   const std::string node = text_of(object, "Node");
   const auto member = node.empty() ? nodes.self() : nodes.named(node);
-  if (!member) return refuse(500, "Missing node registration");
-  session.node = *member;
+  if (!member && is_name_of_member(node)) return missing_node();
+  session.node = member.value_or(catalog::external_id_of(node));
   session.ttl = text_of(object, "TTL");
   // Half a millisecond is a TTL that is too short, and zero is none.
   if (!session.ttl.empty() && settings::read_duration(session.ttl) != std::chrono::nanoseconds(0)) {
@@ -217,14 +230,37 @@ void SessionCalls::create(const http::Request& request, Reply done) {
       },
       [this, grant = request.grant, trace = request.trace, done = std::move(done)](auto read) {
         if (auto* refusal = std::get_if<http::Response>(&read)) return done(std::move(*refusal));
-        const command::Open open{std::get<Session>(std::move(read))};
-        auto tell = [id = open.session.id, grant, done](const auto& outcome) {
-          if (!outcome) return done(answer_error(outcome.error(), grant));
-          if (outcome->verdict != Outcome::Verdict::done) return done(refuse(403, "Permission denied"));
-          done(json_response("{\"ID\":\"" + to_string(id) + "\"}"));
-        };
-        service_.store()->run(open, grant, std::move(tell), {.trace = trace});
+        auto& session = std::get<Session>(read);
+        catalog::is_external(session.node) ? open_at_host(std::move(session), grant, trace, done)
+                                           : open(std::move(session), grant, trace, done);
       });
+}
+
+// If the host fails between this look and the command, the leader ends the session soon after (AG10).
+void SessionCalls::open_at_host(Session session, const service::GrantPtr& grant, const TraceParent& trace,
+                                Reply done) {
+  const NodeId node = session.node;
+  auto go_on = [this, session = std::move(session), grant, trace, done = std::move(done)](const auto& host) {
+    if (!host) return done(answer_error(host.error(), grant));
+    if (!*host) return done(missing_node());
+    if (session.has_health_check && !(*host)->is_alive())
+      return done(refuse(500, "Check 'serfHealth' is in critical state"));
+    open(session, grant, trace, done);
+  };
+  service_.store()->ask(
+      Freshness::latest, grant, service::Deed::hold_sessions,
+      [node](const state::Store& store) { return catalog::size_of(store, catalog::range_of_node(node)); },
+      [node](const state::Store& store) { return catalog::find_host(store, node); }, std::move(go_on));
+}
+
+void SessionCalls::open(Session session, const service::GrantPtr& grant, const TraceParent& trace,
+                        Reply done) {
+  auto tell = [id = session.id, grant, done = std::move(done)](const auto& outcome) {
+    if (!outcome) return done(answer_error(outcome.error(), grant));
+    if (outcome->verdict != Outcome::Verdict::done) return done(refuse(403, "Permission denied"));
+    done(json_response("{\"ID\":\"" + to_string(id) + "\"}"));
+  };
+  service_.store()->run(command::Open{std::move(session)}, grant, std::move(tell), {.trace = trace});
 }
 
 void SessionCalls::renew(std::string_view text, const service::GrantPtr& grant, Reply done) {
@@ -241,7 +277,7 @@ void SessionCalls::show(const SessionId& id, Freshness freshness, const service:
                         Reply done) {
   auto look = [id](const state::Store& store) {
     const Session* session = store.sessions().find(id);
-    return session == nullptr ? std::string() : session_json(*session);
+    return session == nullptr ? std::string() : session_json(store, *session);
   };
   auto tell = [this, id, freshness, grant, done = std::move(done)](const auto& json) {
     if (!json) return done(answer_error(json.error(), grant));

@@ -24,6 +24,7 @@ class SessionCalls {
       : service_(service), ttl_min_(ttl_min) {}
 
   std::chrono::milliseconds ttl_min() const { return ttl_min_; }
+  void set_ttl_min(std::chrono::milliseconds ttl_min) { ttl_min_ = ttl_min; }
   static bool has(std::string_view path) { return path.starts_with("/v1/session/"); }
   // As FrontEnd::answer(). The node's store is there.
   Subscription answer(const http::Request& request, const http::Target& target,
@@ -34,6 +35,8 @@ class SessionCalls {
   static std::variant<Session, http::Response> read_session(std::string_view body, const Nodes& nodes,
                                                             std::chrono::milliseconds ttl_min);
   void create(const http::Request& request, Reply done);
+  void open_at_host(Session session, const service::GrantPtr& grant, const TraceParent& trace, Reply done);
+  void open(Session session, const service::GrantPtr& grant, const TraceParent& trace, Reply done);
   void renew(std::string_view id, const service::GrantPtr& grant, Reply done);
   void show(const SessionId& id, service::StoreService::Freshness freshness, const service::GrantPtr& grant,
             Reply done);
@@ -42,7 +45,7 @@ class SessionCalls {
                     asio::any_io_executor executor, Reply done);
 
   service::Service& service_;
-  const std::chrono::milliseconds ttl_min_;
+  std::chrono::milliseconds ttl_min_;
 };
 
 }  // namespace bellwether::consul

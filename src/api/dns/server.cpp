@@ -56,7 +56,8 @@ asio::awaitable<std::optional<std::string>> Server::respond(Request request, boo
   name_.begin();
   const std::optional<Query> query = read_query(request.message);
   if (!query) co_return std::string();
-  if (const Rcode error = admit(request.client) ? query->error : Rcode::refused; error != Rcode::noerror)
+  if (const Rcode error = request.is_admitted || admit(request.client) ? query->error : Rcode::refused;
+      error != Rcode::noerror)
     co_return counted({error, Response(*query, request.transport).finish(error)});
   if (service_.sync_state() == service::SyncState::unknown && can_wait()) {
     if (!may_wait) co_return std::nullopt;

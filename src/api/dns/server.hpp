@@ -16,6 +16,7 @@
 #include "api/dns/limits.hpp"
 #include "api/dns/message.hpp"
 #include "api/dns/recent_clients.hpp"
+#include "api/dns/responder.hpp"
 #include "api/dns/zone_cache.hpp"
 #include "base/step_name.hpp"
 #include "transport/network.hpp"
@@ -32,15 +33,7 @@ struct Settings {
   bool ends_when_secured = false;
 };
 
-struct Request {
-  std::string_view message;
-  asio::ip::address client;
-  // The client has sent the query to this address.
-  asio::ip::address destination;
-  Transport transport = Transport::udp;
-};
-
-class Server : public transport::SessionMaker, public std::enable_shared_from_this<Server> {
+class Server : public Responder, public transport::SessionMaker, public std::enable_shared_from_this<Server> {
  public:
   Server(service::Service& service, const asio::any_io_executor& executor, Settings settings);
 
@@ -49,10 +42,9 @@ class Server : public transport::SessionMaker, public std::enable_shared_from_th
   // Serves the port for as long as the executor runs.
   std::error_code open_udp(const asio::ip::address& address, std::uint16_t port);
 
-  bool serves(const asio::ip::address& client) const;
-  // Returns an empty string if the message deserves no response. Returns nullopt if the response has to wait for
-  // a leader or a lookup, and `may_wait` is false. The message outlives the call.
-  asio::awaitable<std::optional<std::string>> respond(Request request, bool may_wait);
+  bool serves(const asio::ip::address& client) const override;
+  // A response may have to wait for a leader or a lookup.
+  asio::awaitable<std::optional<std::string>> respond(Request request, bool may_wait) override;
 
   // Returns the lines for `status` about clients that are shut out, or will be.
   std::vector<std::string> notes() const;

@@ -3,11 +3,12 @@
 #include <utility>
 
 #include "api/dns/limits.hpp"
+#include "transport/coroutine.hpp"
 #include "transport/socket_options.hpp"
 
 namespace bellwether::dns {
 
-TcpSession::TcpSession(std::shared_ptr<Server> server, transport::Stream stream,
+TcpSession::TcpSession(std::shared_ptr<Responder> server, transport::Stream stream,
                        std::shared_ptr<transport::MemoryBudget> memory)
     : server_(std::move(server)),
       stream_(std::move(stream)),

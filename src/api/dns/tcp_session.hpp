@@ -6,13 +6,14 @@
 #include <memory>
 #include <string>
 
-#include "api/dns/server.hpp"
+#include "api/dns/responder.hpp"
+#include "transport/session.hpp"
 
 namespace bellwether::dns {
 
 class TcpSession : public transport::Session, public std::enable_shared_from_this<TcpSession> {
  public:
-  TcpSession(std::shared_ptr<Server> server, transport::Stream stream,
+  TcpSession(std::shared_ptr<Responder> server, transport::Stream stream,
              std::shared_ptr<transport::MemoryBudget> memory);
 
   void start() override;
@@ -25,7 +26,7 @@ class TcpSession : public transport::Session, public std::enable_shared_from_thi
   // Returns an empty string unless all the bytes arrive.
   asio::awaitable<std::string> read(std::size_t bytes);
 
-  const std::shared_ptr<Server> server_;
+  const std::shared_ptr<Responder> server_;
   transport::Stream stream_;
   transport::MemoryBudget::Part memory_;
   asio::ip::address client_;

@@ -11,6 +11,7 @@
 
 #include "api/dns/limits.hpp"
 #include "transport/close_on_exec.hpp"
+#include "transport/coroutine.hpp"
 
 namespace bellwether::dns {
 namespace {
@@ -86,14 +87,15 @@ class Datagram {
   asio::ip::address destination_;
 };
 
-asio::awaitable<void> answer_later(std::shared_ptr<Server> server, std::shared_ptr<udp::socket> socket,
+asio::awaitable<void> answer_later(std::shared_ptr<Responder> server, std::shared_ptr<udp::socket> socket,
                                    Datagram datagram) {
   const Request request = datagram.request();
   auto response = co_await server->respond(request, true);
   if (response) datagram.reply(*socket, *response);
 }
 
-asio::awaitable<void> answer_datagrams(std::shared_ptr<Server> server, std::shared_ptr<udp::socket> socket) {
+asio::awaitable<void> answer_datagrams(std::shared_ptr<Responder> server,
+                                       std::shared_ptr<udp::socket> socket) {
   Datagram datagram;
   while (true) {
     const auto [error] = co_await socket->async_wait(udp::socket::wait_read, transport::as_result);
@@ -114,7 +116,7 @@ asio::awaitable<void> answer_datagrams(std::shared_ptr<Server> server, std::shar
 
 }  // namespace
 
-std::error_code serve_udp(std::shared_ptr<Server> server, const asio::any_io_executor& executor,
+std::error_code serve_udp(std::shared_ptr<Responder> server, const asio::any_io_executor& executor,
                           const udp::endpoint& endpoint) {
   udp::socket socket(executor);
   std::error_code error = transport::open_close_on_exec(socket, endpoint.protocol());

@@ -7,11 +7,11 @@
 #include <memory>
 #include <system_error>
 
-#include "api/dns/server.hpp"
+#include "api/dns/responder.hpp"
 
 namespace bellwether::dns {
 
-std::error_code serve_udp(std::shared_ptr<Server> server, const asio::any_io_executor& executor,
+std::error_code serve_udp(std::shared_ptr<Responder> server, const asio::any_io_executor& executor,
                           const asio::ip::udp::endpoint& endpoint);
 
 }  // namespace bellwether::dns

@@ -41,14 +41,6 @@ std::string token_of_authorization(std::string_view value) {
   return colon == std::string::npos ? std::string() : pair->substr(colon + 1);
 }
 
-// The first that is present counts. Only Consul's clients send a token in the target, where others may log it.
-std::string token_of(const Request& request, bool is_of_front_end) {
-  if (request.has("authorization")) return token_of_authorization(request.header("authorization"));
-  if (request.has("x-consul-token")) return std::string(request.header("x-consul-token"));
-  if (!is_of_front_end) return {};
-  return decoded(query_value(target_of(request).query, "token").value_or(std::string_view()));
-}
-
 Refusal unauthenticated(std::string why, std::string hint) {
   Refusal refusal = refuse(401, ErrorCode::refused, std::move(why), std::move(hint));
   refusal.challenge = "Bearer";
@@ -66,6 +58,14 @@ std::optional<std::string> why_login_is_over(const access::Keyring& keyring, con
 }
 
 }  // namespace
+
+// The first that is present counts. Only Consul's clients send a token in the target, where others may log it.
+std::string token_of(const Request& request, bool is_of_front_end) {
+  if (request.has("authorization")) return token_of_authorization(request.header("authorization"));
+  if (request.has("x-consul-token")) return std::string(request.header("x-consul-token"));
+  if (!is_of_front_end) return {};
+  return decoded(query_value(target_of(request).query, "token").value_or(std::string_view()));
+}
 
 Permission::Permission(std::shared_ptr<const access::Keyring> keyring, const transport::Standing& standing)
     : keyring_(std::move(keyring)),

@@ -21,6 +21,9 @@
 
 namespace bellwether::http {
 
+// Returns the token that the request carries, or an empty string.
+std::string token_of(const Request& request, bool is_of_front_end);
+
 class Permission {
  public:
   // `keyring` is null on an open node, which does everything for everybody.

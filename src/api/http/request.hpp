@@ -36,6 +36,8 @@ struct Request {
   bool is_by_tls = false;
   // The span of this request at this node, if the client traces it.
   TraceParent trace = {};
+  // The client has connected to this IP address. Only front ends get it.
+  std::string destination = {};
 
   // The value of the first header of that name (in lower case); empty: there is none. A list that came in several lines
   // is one header here.

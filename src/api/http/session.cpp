@@ -400,6 +400,9 @@ const std::string& Session::client() {
 // The answer may take minutes, and nobody needs it any more once the other has gone.
 asio::awaitable<Response> Session::ask_front_end(Request request) {
   request.client = client();
+  if (std::error_code has_gone; destination_.empty())
+    destination_ = socket_.socket().local_endpoint(has_gone).address().to_string();
+  request.destination = destination_;
   const auto answered = std::make_shared<std::optional<Response>>();
   auto done = [weak = weak_from_this(), answered](Response response) {
     *answered = std::move(response);

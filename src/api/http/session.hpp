@@ -101,6 +101,7 @@ class Session : public transport::Session, private Exchange, public std::enable_
   const std::shared_ptr<FrontEnd> front_end_;  // or null
   Permission permission_;
   std::string client_;  // once it was asked for
+  std::string destination_;
   const transport::ConnectionLimits limits_;
   RequestParser parser_;
   transport::ReadTurns::Turn turn_;

@@ -4,6 +4,7 @@
 #include <set>
 #include <utility>
 
+#include "access/host_permission.hpp"
 #include "access/logins.hpp"
 
 namespace bellwether::http {
@@ -42,6 +43,7 @@ std::string permissions_json(const service::GrantPtr& grant) {
   object["get"] = allowed.readable_keys();
   for (const std::string& prefix : allowed.writable_keys()) object["get"].push_back(prefix);
   object["put"] = allowed.writable_keys();
+  if (const auto hosts = access::host_prefixes_of(allowed); !hosts.empty()) object["host"] = hosts;
   for (const Right right : {Right::services, Right::backup, Right::operate})
     object[std::string(to_string(right))] = allowed.has(right);
   // A key prefix need not be UTF-8.

@@ -10,7 +10,7 @@ namespace bellwether::node {
 inline std::vector<settings::HelpSection> help_sections() {
   return {
       {"Starting and joining",
-       {"--dev", "--makeMasterOnError", "--clusterip", "--join-timeout", "--data-dir", "--config",
+       {"--dev", "--agent", "--makeMasterOnError", "--clusterip", "--join-timeout", "--data-dir", "--config",
         "--no-env"}},
       {"Addresses",
        {"--myport", "--bind", "--advertise", "--advertise-outside", "--inside", "--name", "--rack"}},

@@ -108,6 +108,13 @@ settings::Reader into_datacenter(std::string& to) {
   }};
 }
 
+// The agent's own flags are read instead of these if --agent is on, unless only a pipe says so.
+Result<void> refuse_agent(std::string_view text) {
+  bool is_on = false;
+  if (auto taken = settings::into_switch(is_on).take(text); !taken || !is_on) return taken;
+  return failure(std::errc::invalid_argument, "give --agent on the command line");
+}
+
 void define_joining(std::vector<settings::Flag>& flags, Raw& raw) {
   flags.push_back({.names = "--myport",
                    .value = "N",
@@ -125,6 +132,10 @@ void define_joining(std::vector<settings::Flag>& flags, Raw& raw) {
   flags.push_back({.names = "--makeMasterOnError",
                    .help = "start a new cluster if no member can be reached",
                    .reader = settings::into_switch(raw.options.make_master_on_error)});
+  flags.push_back(
+      {.names = "--agent",
+       .help = "run as a light agent for Consul's clients, and not as a member; see --agent --help",
+       .reader = {refuse_agent}});
   flags.push_back(raw.no_env.flag());
   flags.push_back({.names = "--bind",
                    .value = "ADDR",

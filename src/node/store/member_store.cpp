@@ -25,10 +25,10 @@ Index MemberStore::members_changed_at() const {
   return engine_.replica().decided_state().members().changed_at();
 }
 
-std::optional<NodeId> MemberStore::outdated_member() const {
+std::optional<NodeId> MemberStore::member_below(std::uint32_t level) const {
   const replication::Replica& replica = engine_.replica();
   for (const auto& [id, member] : replica.decided_state().members().all()) {
-    if (replica.level_of(id).value_or(state::configs_level) < state::configs_level) return id;
+    if (replica.level_of(id).value_or(level) < level) return id;
   }
   return std::nullopt;
 }

@@ -58,7 +58,7 @@ class FakeStore : public StoreService {
   WorkService& workers() override { return *work; }
   bool is_too_old(const state::Store&) const override { return has_moved_on; }
   bool is_ending() const override { return ends; }
-  std::optional<NodeId> outdated_member() const override { return outdated; }
+  std::optional<NodeId> member_below(std::uint32_t /*level*/) const override { return outdated; }
   Subscription watch(KeyRange range, std::function<void()> changed) override {
     auto kept = std::make_shared<Watch>(std::move(range), std::move(changed));
     watches.emplace_back(kept);

@@ -1,0 +1,101 @@
+#include "agent/tokens.hpp"
+
+#include <algorithm>
+#include <filesystem>
+#include <memory>
+#include <nlohmann/json.hpp>
+#include <utility>
+
+#include "access/login_name.hpp"
+#include "access/token.hpp"
+#include "agent/forwarder.hpp"
+#include "api/consul/kv_query.hpp"
+#include "api/http/permission.hpp"
+#include "settings/credentials.hpp"
+#include "settings/login_files.hpp"
+
+namespace bellwether::agent {
+namespace {
+
+constexpr std::chrono::seconds trusted_for{30};
+// While no member responds, a known token delays one call by the first time, and is then trusted for the second.
+constexpr std::chrono::seconds confirmed_within{1};
+constexpr std::chrono::seconds unconfirmed_trusted_for{5};
+constexpr std::chrono::seconds default_read_every{1};
+
+bool fits_in_header(std::string_view token) {
+  return std::ranges::all_of(token, [](char c) { return c > ' ' && c <= '~'; });
+}
+
+// Returns null if the body is not that of GET /v1/token.
+service::GrantPtr grant_described_by(const std::string& body) {
+  const auto fields = nlohmann::json::parse(body, nullptr, false);
+  if (!fields.is_object() || !fields.contains("services")) return nullptr;
+  const std::string name =
+      fields.value("name", nlohmann::json()).is_string() ? fields.value("name", "") : "anybody";
+  const auto grant =
+      access::Grant::read(access::as_name(name) + (fields["services"] == true ? " services" : ""));
+  return grant ? std::make_shared<const access::Grant>(*grant) : nullptr;
+}
+
+}  // namespace
+
+Result<std::string> read_token_file(const std::string& path) {
+  std::string token;
+  const auto take = [&token](std::string_view text) {
+    return settings::token_in_file(text).and_then([&token](std::string_view found) -> Result<void> {
+      token = found;
+      if (access::is_jwt(token) && fits_in_header(token)) return {};
+      return access::mark_in(token).map([](const access::Mark& /*mark*/) {});
+    });
+  };
+  return settings::with_file(path, take).map([&token] { return std::move(token); });
+}
+
+std::optional<std::string> Tokens::token_of(const http::Request& request) {
+  if (!options_.has_token) return std::string();
+  std::string token = http::token_of(request, true);
+  if (!token.empty()) return fits_in_header(token) ? std::optional(std::move(token)) : std::nullopt;
+  std::error_code unreadable;
+  if (Clock::now() >= default_read_again_ &&
+      std::filesystem::is_regular_file(options_.default_token_file, unreadable)) {
+    default_read_again_ = Clock::now() + default_read_every;
+    // A file that is half written changes nothing.
+    default_token_ = read_token_file(options_.default_token_file).value_or(default_token_);
+  }
+  return default_token_;
+}
+
+asio::awaitable<tl::expected<service::GrantPtr, http::Response>> Tokens::grant_of(std::string token) {
+  if (!options_.has_token) co_return service::own_work;
+  if (token.empty()) co_return tl::unexpected(consul::refuse(403, "Permission denied"));
+  const auto found = known_.find(token);
+  const service::GrantPtr former = found == known_.end() ? nullptr : found->second.grant;
+  if (former && Clock::now() < found->second.trusted_until) co_return former;
+  if (former) found->second.trusted_until = Clock::now() + unconfirmed_trusted_for;
+
+  client::HttpCall question{.target = "/v1/token", .token = token};
+  client::HttpTerms terms = former ? Cluster::terms(confirmed_within) : Cluster::terms();
+  terms.ends_if_all_refuse = former != nullptr;
+  const auto outcome = co_await cluster_.call(std::move(question), std::move(terms));
+  if (outcome && (outcome->status == 401 || outcome->status == 403)) {
+    known_.erase(token);
+    co_return tl::unexpected(consul::refuse(403, "Permission denied"));
+  }
+  const service::GrantPtr grant =
+      outcome && outcome->status == 200 ? grant_described_by(outcome->body) : nullptr;
+  if (grant) remember(token, {grant, Clock::now() + trusted_for});
+  if (grant || former) co_return grant ? grant : former;
+  co_return tl::unexpected(
+      no_leader("the agent cannot check this token: " +
+                (outcome ? client::words_of_foreign_answer(*outcome) : outcome.error().error.what)));
+}
+
+void Tokens::remember(const std::string& token, Known known) {
+  known_[token] = std::move(known);
+  if (known_.size() <= known_max) return;
+  known_.erase(
+      std::ranges::min_element(known_, {}, [](const auto& one) { return one.second.trusted_until; }));
+}
+
+}  // namespace bellwether::agent
