@@ -134,6 +134,8 @@ asio::awaitable<void> Announcer::leave() {
   if (address_.empty()) co_return;
   const Outcome outcome = co_await call_host("DELETE", {});
   if (outcome && outcome->status == 200) co_return node::log::info("this host has left the catalog");
+  // The name belongs to another agent then, and this one has nothing to remove.
+  if (outcome && outcome->status == 409) co_return;
   node::log::warn(
       "this host could not leave the catalog, and will turn critical there: " +
       (outcome ? client::words_of_refusal(outcome->member, *outcome) : outcome.error().error.what));

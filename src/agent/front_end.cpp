@@ -25,6 +25,19 @@ const char* forwarded_method(http::Method method) {
   return method == http::Method::remove ? "DELETE" : nullptr;
 }
 
+// Without the query, only the path and the headers are judged. The members know their datacenter better.
+std::optional<http::Response> refuse_unsupported(const http::Request& request, std::string_view path) {
+  const auto unsupported = [path](const char* instead) {
+    return consul::refuse(501, std::string(path) + " is not supported: " + instead);
+  };
+  if (path == "/v1/agent/reload")
+    return unsupported("SIGHUP, or systemctl reload, makes the agent read --config-dir");
+  if (path == "/v1/agent/leave") return unsupported("SIGINT makes the agent leave");
+  if (path == "/v1/agent/metrics" || path == "/v1/agent/host" || path == "/v1/agent/monitor")
+    return unsupported("an agent reports on itself at /readyz?verbose and in its log");
+  return consul::refuse_not_built(request, {path, {}}, {});
+}
+
 std::optional<transport::HostAndPort> dns_address_of(const Options& options) {
   if (options.dns_port == 0) return std::nullopt;
   return transport::HostAndPort{options.listen.host, options.dns_port};
@@ -52,8 +65,7 @@ FrontEnd::FrontEnd(const Options& options, service::Service& service, const Loca
 Subscription FrontEnd::answer(const http::Request& request, asio::any_io_executor executor, OnResponse done) {
   const std::string_view path = http::target_of(request).path;
   std::optional<std::string> token = tokens_.token_of(request);
-  // Without the query, only the path and the headers are judged. The members know their datacenter better.
-  std::optional<http::Response> refusal = consul::refuse_not_built(request, {path, {}}, {});
+  std::optional<http::Response> refusal = refuse_unsupported(request, path);
   if (!local_.has(path)) {
     refusal = consul::refuse(404, "this is an agent, which serves only Consul's API; ask a member, such as " +
                                       options_.seeds.front() + ", for " + printable(path));

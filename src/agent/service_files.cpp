@@ -71,25 +71,37 @@ std::string field_key(std::string name) {
   return settings::lower_case(name);
 }
 
-// Returns an empty string if the object has only known fields, or is no object.
+// Returns an empty string if the object has only known fields.
 std::string unknown_field_in(const nlohmann::json& object, std::span<const std::string_view> known) {
-  if (!object.is_object()) return {};
   for (const auto& field : object.items()) {
     if (std::ranges::count(known, field_key(field.key())) == 0) return settings::in_quotes(field.key());
   }
   return {};
 }
 
-std::string unknown_field_of_service(const nlohmann::json& service) {
-  std::string unknown = unknown_field_in(service, service_fields);
-  if (const auto* check = consul::field_of(service, "check"); check != nullptr && unknown.empty())
-    unknown = unknown_field_in(*check, check_fields);
-  if (const auto* checks = consul::field_of(service, "checks")) {
-    for (const nlohmann::json& check : *checks) {
-      if (unknown.empty()) unknown = unknown_field_in(check, check_fields);
+// A file may have one check or a list under either key. Returns the service with all of them in one list.
+nlohmann::json with_list_of_checks(const nlohmann::json& service) {
+  nlohmann::json result = {{"checks", nlohmann::json::array()}};
+  for (const auto& [key, value] : service.items()) {
+    if (field_key(key) != "check" && field_key(key) != "checks") {
+      result[key] = value;
+    } else if (value.is_array()) {
+      result["checks"].insert(result["checks"].end(), value.begin(), value.end());
+    } else if (!value.empty()) {
+      result["checks"].push_back(value);
     }
   }
-  return unknown;
+  return result;
+}
+
+// Returns an empty string if the service and its list of checks have only known fields.
+std::string why_unknown(const nlohmann::json& service) {
+  std::string unknown = unknown_field_in(service, service_fields);
+  for (const nlohmann::json& check : service.at("checks")) {
+    if (!check.is_object()) return "a check is not a JSON object";
+    if (unknown.empty()) unknown = unknown_field_in(check, check_fields);
+  }
+  return unknown.empty() ? unknown : "there is no field " + unknown;
 }
 
 Result<nlohmann::json> parse_service_file(const std::string& path, const std::string& text) try {
@@ -110,6 +122,8 @@ class FileReader {
     const auto text = settings::read_small_file(path, service_file_bytes_max);
     if (!text) return tl::unexpected(text.error());
     files_.bytes += text->size();
+    // Template tools leave empty files.
+    if (text->find_first_not_of(" \t\r\n") == std::string::npos) return {};
     const auto object = parse_service_file(path, *text);
     if (!object) return tl::unexpected(object.error());
     for (const auto& [key, value] : object->items()) {
@@ -133,9 +147,9 @@ class FileReader {
         const auto [first, is_new] = file_of_check.emplace(check.check.id, path);
         if (check.check.id == catalog::host_check_id)
           return invalid_file(path, "the check id serfHealth is reserved");
-        if (!is_new)
-          return invalid_file(
-              path, first->second + " has a check with the id " + printable(first->first) + " already");
+        if (is_new) continue;
+        return invalid_file(path, "the check id " + printable(first->first) + " is used twice" +
+                                      (first->second == path ? "" : ", also in " + first->second));
       }
       files_.services.push_back(std::move(definition));
     }
@@ -152,12 +166,14 @@ class FileReader {
     return {};
   }
 
-  Result<void> add(const std::string& path, const nlohmann::json& service) {
-    if (!service.is_object()) return invalid_file(path, "a service is not a JSON object");
+  Result<void> add(const std::string& path, const nlohmann::json& written) {
+    if (!written.is_object()) return invalid_file(path, "a service is not a JSON object");
+    const nlohmann::json service = with_list_of_checks(written);
     const std::string name = consul::text_of(service, "name");
     const std::string where = name.empty() ? path : path + ", service " + settings::in_quotes(name);
-    if (const std::string unknown = unknown_field_of_service(service); !unknown.empty())
-      return invalid_file(where, "there is no field " + unknown);
+    if (const std::string why = why_unknown(service); !why.empty()) return invalid_file(where, why);
+    if (const auto* mesh = consul::field_of(service, "connect"); mesh != nullptr && !mesh->empty())
+      warn(where + ": connect is ignored, because there is no service mesh");
     auto read = consul::read_service(service.dump());
     if (const auto* refusal = std::get_if<http::Response>(&read))
       return invalid_file(where,
@@ -166,6 +182,9 @@ class FileReader {
     if (definition.checks.size() > catalog::Registry::checks_max)
       return invalid_file(
           where, "a service has at most " + std::to_string(catalog::Registry::checks_max) + " checks");
+    if (definition.service.has_tag_override)
+      warn(where +
+           ": enable_tag_override has no effect, because the agent restores the tags of its services");
     // The checks of a file may reach what those of a program on this host may.
     for (auto& check : definition.checks) check.check.client = "127.0.0.1";
     auto& defined = by_id_[definition.service.id];

@@ -1,8 +1,10 @@
 #include "agent/state_file.hpp"
 
+#include <cstdlib>
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "base/ascii.hpp"
 #include "base/base64.hpp"
 #include "settings/credentials.hpp"
 #include "storage/directory/sealed_json.hpp"
@@ -87,7 +89,11 @@ void forget_statuses(SavedState& state) {
 std::string read_boot_id() {
   constexpr std::size_t boot_id_bytes_max = 64;
   const auto text = settings::read_small_file("/proc/sys/kernel/random/boot_id", boot_id_bytes_max);
-  return text ? text->substr(0, text->find('\n')) : std::string();
+  // The packaged unit hides /proc/sys, and passes the id in this variable, without dashes.
+  const char* variable = std::getenv("BOOT_ID");
+  std::string id = text.value_or(variable == nullptr ? "" : variable);
+  std::erase_if(id, [](char c) { return !ascii::is_alphanumeric(c); });
+  return id;
 }
 
 }  // namespace bellwether::agent

@@ -299,6 +299,8 @@ asio::awaitable<void> HttpClient::probe(std::string address, milliseconds within
   const HttpCall question{.target = "/v1/status/leader"};
   if (answer) answer = co_await line->connection.ask(question, within);
   const bool is_silent = !answer && answer.error().code == std::errc::timed_out;
+  // A link that is down, or a firewall that rejects, fails a new connection at once and leaves an idle one open.
+  const bool is_unreachable = !answer && answer.error().code == std::errc::host_unreachable;
   const bool has_no_leader = answer && answer->status == 200 && answer->body.starts_with("\"\"");
   if (answer) keep(std::move(line));
   if (is_silent) at_[address].kept.clear();
@@ -306,6 +308,7 @@ asio::awaitable<void> HttpClient::probe(std::string address, milliseconds within
     if (began - attempt->sent < member_silent_after / 2) continue;
     HttpConnection& connection = attempt->line->connection;
     if (is_silent) connection.close_as_silent();
+    if (is_unreachable && attempt->terms.held > milliseconds(0)) connection.close(answer.error());
     if (has_no_leader && attempt->call.method == "GET" && members_.candidates().size() > 1)
       connection.close({std::make_error_code(std::errc::network_down), address + " knows no leader"});
   }
