@@ -92,7 +92,7 @@ void add_checks(const Instance& instance, const Sight& sight, Piece& piece) {
 
 // ---- /v1/agent/: what was registered at this member
 
-http::Response aggregated(const Instances& instances, const Sight& sight, bool is_text) {
+http::Response aggregated(const Instances& instances, const Sight& sight, bool is_text, bool is_by_id) {
   const MemberHealth& health = sight.health;
   Health worst = instances.empty() ? Health::critical : Health::passing;
   JsonList list;
@@ -102,7 +102,10 @@ http::Response aggregated(const Instances& instances, const Sight& sight, bool i
              agent_service_json(instance, sight.nodes) + R"(,"Checks":)" +
              health.checks_json(instance, false) + "}");
   }
-  http::Response response = json_response(list.take());
+  std::string json = list.take();
+  // An id names one instance, which Consul does not put into a list.
+  if (is_by_id && !instances.empty()) json = json.substr(1, json.size() - 2);
+  http::Response response = json_response(std::move(json));
   if (is_text) {
     response.type = "text/plain; charset=utf-8";
     response.body = name_of(worst);
@@ -126,7 +129,10 @@ Instances own_instances(Sight& sight, const std::string& id) {
 // Either the name or the id is empty.
 View aggregated_of(const std::string& name, const std::string& id, bool is_text) {
   return {name.empty() ? Reads::all : Reads::service_and_members, Items::none,
-          [id, is_text](Sight sight) { return aggregated(own_instances(sight, id), sight, is_text); }, name};
+          [id, is_text](Sight sight) {
+            return aggregated(own_instances(sight, id), sight, is_text, !id.empty());
+          },
+          name};
 }
 
 // Adds the member's services by their ids.
