@@ -2,6 +2,8 @@
 
 #include <openssl/pem.h>
 
+#include "access/host_permission.hpp"
+
 namespace bellwether::access {
 namespace {
 
@@ -37,7 +39,7 @@ std::string grant_in_uri(std::string_view uri) {
 // permissions are of use over HTTP and packets only, which take no certificate.
 bool is_for_certificate(const Grant& grant) {
   return (grant.has(Right::append) || grant.has(Right::read) || grant.has(Right::keys)) &&
-         !grant.has(Right::services) && !grant.has(Right::backup);
+         !grant.has(Right::services) && !grant.has(Right::backup) && host_prefixes_of(grant).empty();
 }
 
 }  // namespace

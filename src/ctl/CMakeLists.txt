@@ -18,7 +18,7 @@ add_executable(bellwetherctl
   jobs/process_tree.cpp jobs/signals.cpp
   keys/delete_command.cpp keys/import_command.cpp keys/key_lines.cpp keys/put_command.cpp keys/store_commands.cpp keys/watch_key_command.cpp
   queues/job_process.cpp queues/queue_command.cpp queues/queue_options.cpp queues/redrive_command.cpp queues/work_command.cpp
-  services/register_command.cpp services/service_options.cpp services/services_command.cpp
+  services/hosts_command.cpp services/register_command.cpp services/service_options.cpp services/services_command.cpp
   topics/append_command.cpp topics/bench_command.cpp topics/group_commands.cpp topics/group_reset.cpp topics/group_view.cpp
   topics/queue_restore.cpp topics/queue_view.cpp
   topics/message_line.cpp topics/tail_command.cpp topics/topic_commands.cpp topics/topic_export.cpp topics/topic_file.cpp

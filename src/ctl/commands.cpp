@@ -174,6 +174,7 @@ constexpr CommandEntry command_table[] = {
     {Command::export_keys, "export", run_export},
     {Command::import_keys, "import", run_import},
     {Command::services, "services", run_services},
+    {Command::hosts, "hosts", run_hosts},
     {Command::register_service, "register", run_register},
     {Command::deregister_service, "deregister", run_deregister},
     {Command::lock, "lock", run_lock},

@@ -44,6 +44,7 @@ int run_export(const Options& options);
 int run_import(const Options& options);
 int run_watch_key(const Options& options);
 int run_services(const Options& options);
+int run_hosts(const Options& options);
 int run_register(const Options& options);
 int run_deregister(const Options& options);
 int run_lock(const Options& options);  // the status of the command that it runs

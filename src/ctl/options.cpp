@@ -395,7 +395,7 @@ std::vector<settings::HelpSection> help_sections() {
           {"Work queues", {"queue", "queues", "work", "redrive"}},
           {"Key-value store", {"get", "put", "delete", "keys", "export", "import"}},
           {"Locks and cron jobs", {"lock", "locks", "jobs"}},
-          {"Service discovery", {"services", "register", "deregister"}},
+          {"Service discovery", {"services", "register", "deregister", "hosts"}},
           {"Cluster",
            {"status", "doctor", "silence", "members", "leader", "wait", "watch", "remove", "move-leader",
             "snapshot", "purge", "bench"}},
@@ -438,6 +438,7 @@ settings::Command define(Options& options) {
                        define_services(options),
                        define_register(options),
                        define_deregister(options),
+                       define_hosts(options),
                        define_lock(options),
                        define_list(Command::locks, "list locks and their holders", options),
                        define_list(Command::jobs, "list the commands that lock has run, with their results",
@@ -498,6 +499,7 @@ std::string mistake_among_flags(const Options& options) {
   if (options.command == Command::backup && options.verify != options.backup.empty())
     return options.verify ? "--verify-bucket takes no PATH, because the leader knows its bucket"
                           : "PATH is required: the folder, which only its owner can read";
+  if (options.removes_host && options.key.empty()) return "--remove needs the NAME of a host";
   if (options.command != Command::restore) return mistake_in(options.service);
   const bool has_topic = !options.log_limit.log.empty();
   if (options.directory.empty())

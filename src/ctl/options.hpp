@@ -45,6 +45,7 @@ enum class Command {
   export_keys,  // export: a word of C++
   import_keys,
   services,
+  hosts,
   register_service,
   deregister_service,
   lock,
@@ -172,7 +173,7 @@ struct Options {
   std::optional<std::string> message;  // append; none: the lines of `file`, or of the standard input
   std::string file;                    // append, put, import; none: the standard input. tokens
 
-  std::string key;  // get, put, delete, watch; keys, export: what they begin with; services: the name
+  std::string key;  // get, put, delete, watch; keys, export: what they begin with; services, hosts: the name
   std::optional<std::string> value;  // put; none: the standard input
   bool reads_stdin = false;          // put: a dash says so
   bool recurse = false;              // delete, watch
@@ -189,6 +190,7 @@ struct Options {
   std::uint32_t parallel = 1;  // work
 
   ServiceOptions service;  // register, deregister
+  bool removes_host = false;
 
   std::string member;  // remove, move-leader: an id, an address or a name
 

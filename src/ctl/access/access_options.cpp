@@ -58,7 +58,7 @@ settings::Command define_token(Options& options) {
                     {.names = "PERMISSIONS",
                      .help = "read[=PREFIX], append[=PREFIX], manage[=PREFIX] (topics; "
                              "read-topic=NAME and so on for exactly one), "
-                             "get[=PREFIX], put[=PREFIX] (keys), "
+                             "get[=PREFIX], put[=PREFIX] (keys), host[=PREFIX] (an agent's hosts), "
                              "services, backup, operate or all; with none, only status and metrics. End with "
                              "until=2027-06-30 to set its last day (UTC)",
                      .reader = add_word,

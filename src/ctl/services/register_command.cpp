@@ -147,7 +147,9 @@ int run_deregister(const Options& options) {
   if (instances->empty()) return print_done(options, "there was no service " + printable(id));
   std::erase_if(*instances, [](const ListedInstance& each) { return each.member == nobody; });
   if (instances->empty())
-    return not_done(printable(id) + " is an external service: remove it with PUT /v1/catalog/deregister");
+    return not_done(printable(id) +
+                    " is an external service: remove it with PUT /v1/catalog/deregister, or at its agent if "
+                    "its host has one");
   // A member that never had such an instance removes that of another member, if there is only one. A script that runs at the
   // wrong machine would so take away the service of the next one.
   const bool is_unique = std::ranges::count(*instances, id, &ListedInstance::id) == 1;

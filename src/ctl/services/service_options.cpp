@@ -136,6 +136,17 @@ settings::Command define_deregister(Options& options) {
   return defined;
 }
 
+settings::Command define_hosts(Options& options) {
+  auto defined = talking(Command::hosts, "list the hosts of agents, or remove a dead one", options);
+  defined.flags.push_back(
+      {.names = "NAME", .help = "only this host", .reader = into_filled_text(options.key)});
+  defined.flags.push_back(
+      {.names = "--remove",
+       .help = "remove this critical host with its services; it returns if its agent does",
+       .reader = settings::into_switch(options.removes_host)});
+  return defined;
+}
+
 std::string mistake_in(const ServiceOptions& service) {
   if (!service.http_checks.empty() || !service.tcp_checks.empty()) return {};
   if (service.interval || service.check_timeout)

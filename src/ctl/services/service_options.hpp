@@ -1,4 +1,4 @@
-// ctl/services/service_options.hpp: the commands that register and deregister a service, and their flags.
+// ctl/services/service_options.hpp: the commands that register and deregister a service or list the hosts, and their flags.
 #pragma once
 
 #include <string>
@@ -10,6 +10,7 @@ namespace bellwether::ctl {
 
 settings::Command define_register(Options& options);
 settings::Command define_deregister(Options& options);
+settings::Command define_hosts(Options& options);
 
 // Returns a sentence about flags that would have no effect, or an empty text if there are none.
 std::string mistake_in(const ServiceOptions& service);

@@ -1,4 +1,5 @@
 // bellwetherctl services [NAME]: the instances of services, and what is wrong with them (docs/services.md).
+#include <algorithm>
 #include <nlohmann/json.hpp>
 #include <string>
 #include <vector>
@@ -25,6 +26,17 @@ TableRow row_of(const Json& service) {
           text_in(service, "health"), problems};
 }
 
+// Only the instances of hosts and external nodes have a node. Without any, the table has no such column.
+void add_host_column(std::vector<TableRow>& rows, const Json& services) {
+  constexpr std::ptrdiff_t column = 2;
+  if (std::none_of(services.begin(), services.end(),
+                   [](const Json& service) { return service.contains("node"); }))
+    return;
+  for (std::size_t at = 0; at < rows.size(); ++at)
+    rows[at].insert(rows[at].begin() + column,
+                    at == 0 ? "host" : printable(services[at - 1].value("node", "-")));
+}
+
 }  // namespace
 
 int run_services(const Options& options) {
@@ -40,6 +52,7 @@ int run_services(const Options& options) {
   for (const Json& service : services) rows.push_back(row_of(service));
   if (rows.size() == 1)
     return not_done(options.key.empty() ? "no service is registered" : "there is no service " + options.key);
+  add_host_column(rows, services);
   return print(as_table(rows));
 }
 
