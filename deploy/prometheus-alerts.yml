@@ -275,6 +275,13 @@ groups:
         annotations:
           summary: "Consumer group {{ $labels.subject }} does not advance despite its lag"
           description: "bellwetherctl doctor gives the details and the remedy."
+      - alert: BellwetherHostCritical
+        expr: bellwether:problem{kind="critical-host"}
+        for: 5m
+        labels: {severity: warning, problem: critical-host}
+        annotations:
+          summary: "The agent of the host {{ $labels.subject }} does not reach the cluster"
+          description: "bellwetherctl doctor gives the details and the remedy."
       - alert: BellwetherServiceCritical
         expr: bellwether:problem{kind="critical-service"}
         for: 5m

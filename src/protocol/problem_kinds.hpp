@@ -44,11 +44,12 @@ enum class Kind {
   stalled_group,
   failed_jobs,
   lost_messages,
+  critical_host,
   critical_service,
 };
 
 // A problem's subject tells it from the others of its kind. A `name` is that of a flag, a limit, a token, an
-// identity provider or an address.
+// identity provider, a host or an address.
 enum class Subject { cluster, member, name, topic, group, service };
 
 struct KindTraits {
@@ -90,6 +91,7 @@ constexpr auto kinds = std::to_array<KindTraits>({
     {"stalled-group", Subject::group},
     {"failed-jobs", Subject::group},
     {"lost-messages", Subject::group},
+    {"critical-host", Subject::name},
     {"critical-service", Subject::service},
 });
 static_assert(kinds.size() == static_cast<std::size_t>(Kind::critical_service) + 1);

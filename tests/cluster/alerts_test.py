@@ -90,6 +90,7 @@ CASES = {
     "BackupFailing": problem("backup-failing"),
     "ConsumersWaiting": problem("waiting-consumers"),
     "GroupStalled": problem("stalled-group"),
+    "HostCritical": problem("critical-host"),
     "ServiceCritical": problem("critical-service"),
     "SplitCluster": gauge('member_info{member="2",cluster_id="b"}', 1, ENDS, silence("split-cluster", "cluster")),
     "TooFewVoters": problem("too-few-voters"),

@@ -16,7 +16,7 @@ BACKUPS = "backup* logs_restored offset_skips rebuild topic_copies release"
 
 SUBJECTS = {
     "src/access": SECURITY,
-    "src/api/catalog": "services checks dns",
+    "src/api/catalog": "services checks dns hosts",
     "src/api/consul": f"{STORE} services checks jobs rights beliefs logins_http",
     "src/api/dashboard": "dashboard* secret logins_dashboard",
     "src/api/dns": "dns*",
@@ -25,7 +25,7 @@ SUBJECTS = {
     "src/api/http": "http bad_http log_calls console_calls committed_reads proxy readme shippers spellings rights "
                     "logins_http kafka_queue_tools queue_*",
     "src/api/kafka": "kafka* queue_* logins_kafka late_requests committed_reads rights topic_rules comparison",
-    "src/api/problems": "doctor rights alerts start_files kafka_queue_tools aging",
+    "src/api/problems": "doctor hosts rights alerts start_files kafka_queue_tools aging",
     "src/api/syslog": "syslog senders",
     "src/backup": BACKUPS,
     "src/bucket": "backup_bucket backup_role release route_choice start_files",
@@ -35,7 +35,7 @@ SUBJECTS = {
     "src/ctl": f"{BACKUPS} clients ctl_failover group_repair jobs keys_as_text kafka_transactions locks log_tools "
                "manual packaging reading recover retention_settings revocation secret services spellings storage "
                "typing_mistakes waits watch purge doctor beliefs published_ports logins_programs data_owner "
-               "one_address kafka_queue_tools queue_commands wait_command old_copies",
+               "one_address kafka_queue_tools queue_commands wait_command old_copies hosts",
     "src/election": f"{FAILOVER} links",
     "src/json_input": "topic_copies keys_as_text console_calls",
     "src/library": "library examples start beliefs logins_programs",

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "../../service/fake_node.hpp"
+#include "api/catalog/hosts.hpp"
 #include "api/problems/queue_rules.hpp"
 #include "service/waiting_clients.hpp"
 #include "state/share_window.hpp"
@@ -386,6 +387,28 @@ TEST_F(Rules, ANewTtlCheckHasOneTtlForItsFirstReport) {
   EXPECT_EQ(found(), "damaged-files 1, critical-service web");
   query.scope = "cluster";
   EXPECT_EQ(found(), "damaged-files 1");
+}
+
+TEST_F(Rules, CriticalHostsAreNamedOneByOneUntilTheyAreMany) {
+  // A host is critical as long as no session holds the finding of its check.
+  const auto add_critical_host = [this](const std::string& name) {
+    catalog::HostState host{name, "192.0.2.1", std::vector<catalog::Instance>(1)};
+    host.instances[0].service.name = host.instances[0].service.id = "web";
+    command::Transaction puts;
+    for (const catalog::Instance& instance : catalog::instances_of(host)) {
+      for (const auto& [key, record] : catalog::records_of(instance))
+        puts.operations.emplace_back(command::Put{key, record.value});
+    }
+    node.keys.run(puts, [](const auto&) {});
+  };
+  add_critical_host("a");
+  EXPECT_EQ(found(11s), "");
+  EXPECT_EQ(found(1s), "critical-host a, critical-service web");
+  for (const char* name : {"b", "c", "d", "e", "f"}) add_critical_host(name);
+  EXPECT_EQ(found(12s), "critical-host (many), critical-service web");
+  EXPECT_THAT(report().json(now_ms()), HasSubstr("6 of 6 hosts are critical"));
+  ASSERT_TRUE(silence({"critical-host", "a"}));
+  EXPECT_THAT(found(), HasSubstr("critical-host b, critical-host c"));
 }
 
 TEST_F(Rules, ASilenceHoldsForOneSubjectUntilItEnds) {
