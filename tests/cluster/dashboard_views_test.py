@@ -346,6 +346,19 @@ class DashboardViews(dashboard_test.InBrowser):
         self.see(page, "#view .badge.warn", "warning")
         self.check_view("service")
 
+    def test_shows_hosts_with_their_services(self) -> None:
+        self.call("PUT", "hosts/db1", {"Address": "192.0.2.9", "Services": [{"Service": "db", "Port": 5432}]})
+        self.addCleanup(self.call, "DELETE", "hosts/db1")
+        page = self.show("services")
+        page.click("1 host")
+        self.see_column("Hosts", 0, ["db1"])
+        self.check_view("hosts")
+        page.click("db1")
+        self.see(page, "#view", "192.0.2.9:5432")
+        self.check_view("host")
+        page.click("db")
+        self.see(page, "#view td.minor", "db1")
+
     def test_begins_with_the_problems_and_shows_those_of_a_group_and_a_topic(self) -> None:
         self.create("emptied", 100)
         self.call("PUT", "groups/slow/emptied", {"offset": 10})

@@ -7,7 +7,8 @@ import { count, plural, visible } from "./words.js";
 // The query may name a topic or a group.
 export const getProblems = (query) => get("/v1/problems", query);
 
-function subjectOf({ group, topic, service }) {
+function subjectOf({ kind, group, topic, service }) {
+  if (kind === "critical-host") return link("hosts", "", { sort: "Health" }, "Show the hosts");
   if (group) return link("groups", group, {}, "Show the group");
   if (topic) return link("topics", topic, {}, "Show the topic");
   return service && link("services", service, {}, "Show the service");

@@ -6,7 +6,7 @@ import { byId, html, patch, setText, svg } from "./dom.js";
 import { groupView, groupsView } from "./groups.js";
 import { keyView, keysView } from "./keys.js";
 import { mayAny, maySeeTopics } from "./permissions.js";
-import { serviceView, servicesView } from "./services.js";
+import { hostView, hostsView, serviceView, servicesView } from "./services.js";
 import { topicView, topicsView } from "./topics.js";
 import { transactionsView } from "./transactions.js";
 import { visible } from "./words.js";
@@ -22,6 +22,8 @@ const sections = [
   { id: "transactions", label: "Transactions", all: transactionsView, isOffered: maySeeTopics, icon: "M2 6h13l-3-3M16 12H3l3 3" },
   { id: "keys", label: "Keys", all: keysView, one: keyView, isOffered: () => mayAny("get"), icon: "M8 10a3.5 3.5 0 1 0 .01.01zl8-8M13 5l2.5 2.5" },
   { id: "services", label: "Services", all: servicesView, one: serviceView, icon: "M1 9h4l2-6 4 12 2-6h4" },
+  // The services link to this section, because most clusters have no hosts.
+  { id: "hosts", label: "Hosts", all: hostsView, one: hostView, isOffered: () => false },
 ];
 
 const main = document.querySelector("main");
