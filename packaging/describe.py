@@ -104,7 +104,7 @@ def roff_footer(text):
     return "".join(out)
 
 
-def man(command, version):
+def man(command, version, agent=None):
     own = HERE / "man" / f"{command.name}.roff"
     page = (f'.TH {command.name.upper()} 1 "" "Bellwether {version}" "User Commands"\n.SH NAME\n'
             f"{roff(command.name)} \\- {roff(command.what.rstrip('.')[:1].lower() + command.what.rstrip('.')[1:])}\n"
@@ -119,6 +119,9 @@ def man(command, version):
             page += "".join(f".TP\n\\fI{roff(name)}\\fR\n{roff(sentence(text))}\n" for name, text in sub.positionals)
             page += "".join(roff_flag(flag) for flag in sub.flags if flag.long != "--help")
     page += ".SH NOTES\n" + roff_footer(command.footer).removeprefix(".PP\n") if command.footer else ""
+    if agent:
+        page += f".SH AGENT\n{roff(agent.what)}\nWith \\fB\\-\\-agent\\fR, only these flags apply.\n"
+        page += "".join(map(roff_flag, agent.flags)) + roff_footer(agent.footer)
     page += own.read_text() if own.exists() else ""
     others = ", ".join(f"\\fB{roff(name)}\\fR(1)" for name in PROGRAMS if name != command.name)
     return page + f".SH SEE ALSO\n{others}\n"
@@ -223,7 +226,8 @@ def main():
     version = subprocess.run([arguments.bin / PROGRAMS[0], "--version"], capture_output=True, text=True, check=True).stdout.split()[1]
     for name in PROGRAMS:
         command = Command((arguments.bin / name).resolve())
-        for file, text in {f"man/{name}.1": man(command, version), f"bash/{name}": bash(command),
+        agent = Command((arguments.bin / name).resolve(), "--agent") if name == "bellwether-node" else None
+        for file, text in {f"man/{name}.1": man(command, version, agent), f"bash/{name}": bash(command),
                            f"zsh/_{name}": zsh(command), f"fish/{name}.fish": fish(command)}.items():
             path = arguments.out / file
             path.parent.mkdir(parents=True, exist_ok=True)

@@ -13,7 +13,7 @@ configure_file(${source}/check-disk.conf.in ${built}/check-disk.conf @ONLY)
 file(INSTALL ${built}/check-disk.conf DESTINATION ${CMAKE_INSTALL_PREFIX}/lib/systemd/system/bellwether@.service.d)
 file(INSTALL ${source}/check-disk DESTINATION ${LIBEXECDIR}/bellwether TYPE PROGRAM)
 file(INSTALL ${source}/bellwether.sysusers DESTINATION ${CMAKE_INSTALL_PREFIX}/lib/sysusers.d RENAME bellwether.conf)
-file(INSTALL ${source}/node.conf DESTINATION ${CMAKE_INSTALL_PREFIX}/share/bellwether)
+file(INSTALL ${source}/node.conf ${source}/agent.conf DESTINATION ${CMAKE_INSTALL_PREFIX}/share/bellwether)
 # The Debian package leaves this copy to postinst.
 if(NOT for_debian AND NOT EXISTS "$ENV{DESTDIR}${SYSCONFDIR}/bellwether/node.conf")
   file(INSTALL ${source}/node.conf DESTINATION ${SYSCONFDIR}/bellwether)

@@ -12,6 +12,7 @@ import unittest
 
 from closed import Access
 from case import ClusterTest, SharedClusterTest, programs
+from harness import processes
 from harness.waiting import until
 from metrics_test import scrape
 
@@ -50,6 +51,7 @@ class Described(unittest.TestCase):
         for name in NAMES:
             page = (self.out / "man" / f"{name}.1").read_text().replace("\\-", "-")
             words = [()] + [(command,) for command in commands_of(self.bin / name)]
+            words += [("--agent",)] if name == "bellwether-node" else []
             for command in words:
                 for flag in flags_of(self.bin / name, *command):
                     self.assertIn(f"\\fB{flag}\\fR", page, f"{name} {command}")
@@ -168,6 +170,31 @@ class FirstStart(ClusterTest):
         status = [line for line in told if line.startswith("STATUS=")][-1]
         for words in ("clusterip = HOST:PORT", "makeMasterOnError = true"):
             self.assertIn(words, status)
+
+
+class AgentOfThePackage(ClusterTest):
+    def test_starts_by_the_units_command_with_all_settings_of_the_sample(self):
+        access = Access(self.addCleanup).use(self.addCleanup)
+        node, folder = self.cluster.add_node(), self.cluster.directory
+        (folder / "bellwether").mkdir()
+        (folder / "web.json").write_text('{"service": {"name": "web"}}')
+        sample = re.sub(r"^#(?=[a-zA-Z-]+ = )", "", (ROOT / "packaging" / "agent.conf").read_text(), flags=re.MULTILINE)
+        for pattern, value in ((r"\w+\.example\.net:8001", node.address), ("/etc/consul.d", folder),
+                               ("/etc/bellwether/host.token", access.token_file("hosts", "host=web")),
+                               ("/etc/bellwether/apps.token", access.token_file("apps", "services"))):
+            sample = re.sub(pattern, str(value), sample)
+        (folder / "bellwether" / "agent.conf").write_text(f"{sample}myport = {processes.free_port()}\ndns-port = 0\n")
+        command = re.search(r"^ExecStart=(.*)", (ROOT / "packaging" / "bellwether@.service.in").read_text(), re.M)[1]
+        for name, value in (("@BINDIR@", programs()), ("@SYSCONFDIR@", folder), ("/var/lib/bellwether", folder),
+                            ("%i", "agent")):
+            command = command.replace(name, str(value))
+        agent = processes.start(command.split(), env={}, stderr=subprocess.DEVNULL)
+        self.addCleanup(processes.kill, agent)
+        until(lambda: self.cluster.ctl("hosts").stdout.split()[4:] == b"web1 192.0.2.11 passing 1".split(),
+              "the host is announced")
+        agent.terminate()
+        self.assertEqual(0, agent.wait(30))
+        self.assertEqual(b"[]\n", self.cluster.ctl("hosts", "--json").stdout)
 
 
 class HealthCheckOfTheImage(ClusterTest):
