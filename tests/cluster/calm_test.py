@@ -8,6 +8,7 @@ import time
 
 import calm_admin_cases  # noqa: F401
 import calm_group_cases  # noqa: F401
+import calm_host_cases  # noqa: F401
 import calm_log_cases  # noqa: F401
 import calm_login_cases  # noqa: F401
 import calm_share_cases  # noqa: F401

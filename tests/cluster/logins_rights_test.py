@@ -8,7 +8,7 @@ from case import OLD_PROGRAMS, programs, thorough, with_older_release
 from closed import Access
 from harness.waiting import until
 from issuer import Issuer
-from rights_cases import QUEUE, Http
+from rights_cases import ANNOUNCE_HOST, QUEUE, Http
 from rights_test import TOKENS, PermissionTable, allowed_by
 
 # tools/test builds each release in a folder of this name. The first one cannot be secured, and the others lack features
@@ -57,8 +57,12 @@ class LoginRightsInAnUpgrade(WithJwts):
         return super().by_http(protocol, request, token)
 
     def ways(self, protocol: str, name: str) -> list[tuple[str, Callable[[str], bool]]]:
-        """Such a leader gives out no receipt, so a worker's calls get one that is only well-formed."""
+        """Such a leader gives out no receipt, so a worker's calls get one that is only well-formed. No host
+        can be announced under it either."""
         assert OLD_PROGRAMS
+        if name.endswith("/v1/hosts/") and not RELEASES_WITHOUT_HTTP_WORKERS.isdisjoint(OLD_PROGRAMS.parts):
+            refused, removal = ANNOUNCE_HOST._replace(status=501), Http("DELETE", ANNOUNCE_HOST.target)
+            return [("HTTP", partial(self.by_http, protocol, refused if name.startswith("PUT") else removal))]
         if "/v1/groups/*/*/" not in name or RELEASES_WITHOUT_HTTP_WORKERS.isdisjoint(OLD_PROGRAMS.parts):
             return super().ways(protocol, name)
         action = name.rpartition("/")[2]

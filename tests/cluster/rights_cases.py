@@ -7,6 +7,7 @@ import struct
 from collections.abc import Callable
 from typing import Any, NamedTuple
 
+import dns_cases
 from full_store import b64
 from small_grpc import message
 
@@ -35,6 +36,7 @@ SET_READER = Http("PUT", "/v1/readers/app-reader/app-log", {"next": 0})
 SILENCE = Http("PUT", "/v1/silences?kind=no-backup")
 MAKE_LOG = Http("PUT", "/v1/logs/app-brief", {"retain_ms": None})
 REMOVE_LOG = Http("DELETE", "/v1/logs/app-brief")
+ANNOUNCE_HOST = Http("PUT", "/v1/hosts/app-host", {"Address": "192.0.2.8"})
 QUEUE = "/v1/groups/app-workers/app-jobs"
 TAKE_JOB = Http("POST", f"{QUEUE}/take")
 
@@ -173,6 +175,9 @@ class Cases:
             "PUT /v1/agent/maintenance": ending("?enable=false"),
             **dict.fromkeys(("PUT /v1/catalog/register", "PUT /v1/catalog/deregister"),
                             ending("", {"Node": "rds", "Address": "192.0.2.7"})),
+            "PUT /v1/hosts/": [ANNOUNCE_HOST, Http(method, ANNOUNCE_HOST.target, before=(ANNOUNCE_HOST,))],
+            "DELETE /v1/hosts/": [Http(method, ANNOUNCE_HOST.target, before=(ANNOUNCE_HOST,))],
+            "POST /v1/dns": ending("", dns_cases.query("web.service.consul", dns_cases.A)),
             "PUT /v1/agent/check/register": ending("", {"Name": "other", "ServiceID": "job", "TTL": "1h"}),
             **{f"PUT /v1/agent/check/{verb}/": [Http(way, path + "runs") for way in ("PUT", "GET")]
                for verb in ("pass", "warn", "fail")},

@@ -58,7 +58,8 @@ TOKENS: dict[str, set[str]] = {
     "append": APPEND, "append=app": {"append=TOPIC", "append=ANY"},
     "read=mess append=messages": (READ | APPEND) - {"read=TOPIC", "append=TOPIC"},
     "read append=app": READ | {"read", "append=TOPIC", "append=ANY"},
-    "all": PUT_KEY | READ | APPEND | MANAGE | {"get", "read", *PLAIN},
+    "host=app": {"host=HOST"}, "host=apq": set(),
+    "all": PUT_KEY | READ | APPEND | MANAGE | {"get", "read", "host=HOST", *PLAIN},
 }
 
 
@@ -109,7 +110,8 @@ class PermissionTable(ClusterTest):
              connection: http.client.HTTPConnection | None = None) -> tuple[int, bytes]:
         connection = connection or self.connection
         headers = request.headers | ({"Authorization": f"Bearer {token}"} if token else {})
-        connection.request(request.method, request.target, request.body and json.dumps(request.body).encode(), headers)
+        body = request.body if isinstance(request.body, bytes) else request.body and json.dumps(request.body).encode()
+        connection.request(request.method, request.target, body, headers)
         answer = connection.getresponse()
         if request.target not in ("/v3/watch", "/v3/election/observe"):
             return answer.status, answer.read()
