@@ -11,11 +11,12 @@ import unittest
 TOP = pathlib.Path(__file__).resolve().parents[2]
 GUIDE = "docs/internals/hacking.md"
 SUFFIXES = (".cpp", ".hpp", ".py", ".md", ".txt", ".cmake", ".patch", ".yml", ".yaml", ".json", ".js", ".roff", "")
-RULE = r"(?:CA|KV|LI|LO|OC|SC|SE|SV|WA|[CDEFGHIKLMPQRSTX])[1-9]\d?"
+RULE = r"(?:AG|CA|KV|LI|LO|OC|SC|SE|SV|WA|[CDEFGHIKLMPQRSTX])[1-9]\d?"
 # Sizes are compared in bytes, and times in milliseconds.
 UNITS = {"KiB": 1024, "MiB": 1024 ** 2, "GiB": 1024 ** 3, "ms": 1, "s": 1000, "min": 60_000, "h": 3_600_000}
 CPP_UNITS = {"kib": 1024, "mib": 1024 ** 2, "milliseconds": 1, "seconds": 1000, "minutes": 60_000, "hours": 3_600_000}
-OPERATORS = {ast.Add: operator.add, ast.Sub: operator.sub, ast.Mult: operator.mul, ast.LShift: operator.lshift}
+OPERATORS = {ast.Add: operator.add, ast.Sub: operator.sub, ast.Mult: operator.mul, ast.LShift: operator.lshift,
+             ast.Div: operator.floordiv}
 
 
 @functools.cache
@@ -116,14 +117,14 @@ def values_of(place: str, name: str) -> set[int]:
 
 
 def computed(term: ast.expr, place: str) -> int:
-    """Computes an expression of C++ that Python has parsed. Other constants are those of `place`, or of the packets."""
+    """Computes an expression of C++ that Python has parsed. Other constants are of `place`, packets or catalog."""
     match term:
         case ast.Constant(int(number)):
             return number
         case ast.Name(name) if name in CPP_UNITS:
             return CPP_UNITS[name]
         case ast.Name(name):
-            [value] = values_of(place, name) or values_of("protocol/limits", name)
+            [value] = values_of(place, name) or values_of("protocol/limits", name) or values_of("api/catalog", name)
             return value
         case ast.Call(unit, [count]):
             return computed(unit, place) * computed(count, place)
