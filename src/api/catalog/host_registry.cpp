@@ -13,6 +13,7 @@ namespace {
 constexpr std::uint32_t level_with_hosts = state::jobs_level;
 // Only another writer that keeps changing the host can use up so many steps.
 constexpr std::size_t host_steps_max = 1'000;
+constexpr std::size_t measured_services_max = 64;
 
 }  // namespace
 
@@ -46,15 +47,32 @@ void Registry::announce_host(HostState state, Cost size, const service::GrantPtr
       host ? revive_host(*host, done) : done(false);
     });
   };
-  const auto wanted = std::make_shared<const std::vector<Instance>>(instances_of(std::move(state)));
-  auto places = [node = wanted->front().member](const state::Store& store) {
-    return places_of_host(store, node);
-  };
-  auto plan = [wanted](const state::Store& store, std::vector<Instance> found) {
+  service_.workers().run(
+      size, [state = std::move(state)]() mutable { return instances_of(std::move(state)); },
+      [this, size, pass = std::move(pass)](std::vector<Instance> wanted) {
+        store_host(std::move(wanted), size, pass);
+      });
+}
+
+void Registry::store_host(std::vector<Instance> instances, Cost size, Done done) {
+  const auto wanted = std::make_shared<std::vector<Instance>>(std::move(instances));
+  const NodeId node = wanted->front().member;
+  Task task;
+  task.places = [node](const state::Store& store) { return places_of_host(store, node); };
+  task.plan = [wanted](const state::Store& store, std::vector<Instance> found) {
     return plan_host(store, std::move(found), *wanted);
   };
-  change_until_equal(std::make_shared<const Task>(Task{service::own_work, places, plan, size}),
-                     std::move(pass), host_steps_max);
+  task.brought = size;
+  task.has_many_places = [node](const state::Store& store) {
+    return count_services_at_external_node(store, node) > measured_services_max;
+  };
+  // Freeing a large host takes milliseconds, too.
+  auto finish = [this, wanted, size, done = std::move(done)](const auto& is_equal) {
+    service_.workers().run(
+        size, [wanted] { return std::exchange(*wanted, {}).size(); }, [](std::size_t /*count*/) {});
+    done(is_equal);
+  };
+  change_until_equal(std::make_shared<const Task>(std::move(task)), std::move(finish), host_steps_max);
 }
 
 void Registry::change_until_equal(const std::shared_ptr<const Task>& task, Done done,

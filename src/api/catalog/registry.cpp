@@ -207,6 +207,7 @@ void Registry::attempt(const std::shared_ptr<const Task>& task, Done done, int t
   // The edit is null if what should be changed is not there.
   using Edited = tl::expected<std::shared_ptr<const Edit>, ErrorAnswer>;
   auto size = [task](const state::Store& store) {
+    if (task->has_many_places && task->has_many_places(store)) return Cost{.records = services_max};
     return size_at(store, task->places(store)) + task->brought;
   };
   auto look = [task](const state::Store& store) -> Edited {

@@ -113,7 +113,7 @@ class Registry {
 
  private:
   using Places = std::function<std::vector<Place>(const state::Store&)>;
-  // Both functions may run on any thread.
+  // These functions may run on any thread.
   struct Task {
     service::GrantPtr grant;
     // Returns the few places that the change is about.
@@ -123,6 +123,8 @@ class Registry {
     // The size of what the plan adds to them.
     Cost brought = {};
     bool needs_level_4 = false;
+    // If this function returns true, a worker does the work, because even measuring the places would take too long.
+    std::function<bool(const state::Store&)> has_many_places = {};
   };
   using OnSession = std::function<void(const tl::expected<SessionId, ErrorAnswer>&)>;
 
@@ -131,6 +133,7 @@ class Registry {
   // Calls `use` if the grant and the address allow a call about the host, and else `failed`.
   void look_up_host(const std::string& name, const std::string& address, const service::GrantPtr& grant,
                     Done failed, OnHost use);
+  void store_host(std::vector<Instance> instances, Cost size, Done done);
   void change_until_equal(const std::shared_ptr<const Task>& task, Done done, std::size_t steps_left);
   void revive_host(const Host& host, Done done);
   void change(Task task, Done done);

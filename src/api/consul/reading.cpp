@@ -120,7 +120,7 @@ void Reading::look(Freshness freshness) {
     service::StoreService& store = *self->service_.store();
     if (unchanged.empty() || was_late || store.is_ending()) return self->answer(Freshness::present);
     // No watch has reported what changed while a worker made the first look.
-    const bool is_outdated = self->begin_to_wait(unchanged) && store.snapshot().revision() != revision;
+    const bool is_outdated = self->begin_to_wait(unchanged) && store.known_revision() != revision;
     if (std::exchange(self->has_missed_change_, false) || is_outdated) self->look_again();
   };
   if (watches_.empty()) freshness = unless_behind(freshness);
