@@ -16,10 +16,11 @@ BACKUPS = "backup* logs_restored offset_skips rebuild topic_copies release"
 
 SUBJECTS = {
     "src/access": SECURITY,
-    "src/api/catalog": "services checks dns hosts",
-    "src/api/consul": f"{STORE} services checks jobs rights beliefs logins_http",
+    "src/agent": "agent* hosts",
+    "src/api/catalog": "services checks dns hosts agent*",
+    "src/api/consul": f"{STORE} services checks jobs rights beliefs logins_http hosts agent*",
     "src/api/dashboard": "dashboard* secret logins_dashboard",
-    "src/api/dns": "dns*",
+    "src/api/dns": "dns* agent",
     "src/api/etcd": "etcd* grpc patroni rights beliefs logins_http",
     "src/api/grpc": "etcd* grpc checks logins_http",
     "src/api/http": "http bad_http log_calls console_calls committed_reads proxy readme shippers spellings rights "
@@ -29,7 +30,7 @@ SUBJECTS = {
     "src/api/syslog": "syslog senders",
     "src/backup": BACKUPS,
     "src/bucket": "backup_bucket backup_role release route_choice start_files",
-    "src/client": "clients ctl_failover killing files library log_tools jobs beliefs published_ports "
+    "src/client": "agent* clients ctl_failover killing files library log_tools jobs beliefs published_ports "
                   "logins_programs one_address",
     "src/compaction": "compaction combinations",
     "src/ctl": f"{BACKUPS} clients ctl_failover group_repair jobs keys_as_text kafka_transactions locks log_tools "
@@ -73,6 +74,7 @@ SUBJECTS = {
     "tests/cluster/systemd_support": "systemd",
     "packaging": "packaging systemd",
     "tests/cluster/applications": "beliefs",
+    "tests/cluster/applications/host": "agent_hosts",
     "tests/cluster/etcd_clients": "etcd_clients",
     "tests/cluster/vm": "deployments",
     "tests/library": "library beliefs logins_programs",

@@ -1,38 +1,12 @@
 // Large work of Consul's calls is left to the workers, and small work is done at once (docs/internals/calm.md).
-#include <deque>
-
+#include "../../service/held_work.hpp"
 #include "api/catalog/duties.hpp"
 #include "fixture.hpp"
 
 namespace bellwether::consul {
 namespace {
 
-// Keeps large jobs until the test lets them run.
-class HeldWork : public service::WorkService {
- public:
-  bool takes_at_once(const Cost& cost) override { return cost.is_within({1'000, 64 * 1024}); }
-  std::size_t held() const { return jobs_.size(); }
-  // Returns how many jobs have run.
-  std::size_t run_all() {
-    std::size_t count = 0;
-    while (!jobs_.empty()) {
-      const auto [job, requester] = std::move(jobs_.front());
-      jobs_.pop_front();
-      if (requester.is_gone && requester.is_gone()) continue;
-      job->work();
-      job->finish();
-      ++count;
-    }
-    return count;
-  }
-
- private:
-  void add(std::unique_ptr<Job> job, service::Requester requester) override {
-    jobs_.emplace_back(std::move(job), std::move(requester));
-  }
-
-  std::deque<std::pair<std::unique_ptr<Job>, service::Requester>> jobs_;
-};
+using service::HeldWork;
 
 class WorkersTest : public FrontEndTest {
  protected:
