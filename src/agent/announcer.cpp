@@ -98,7 +98,7 @@ asio::awaitable<void> Announcer::until_announced(std::chrono::milliseconds withi
 
 service::Service::Check Announcer::readiness() const {
   const Problem problem = problem_.value_or(Problem{"starting", "the cluster has not responded yet"});
-  return {"host", !problem_ && !cluster_id_.empty(), problem.reason, problem.what};
+  return {"host", !problem_ && !fingerprint_.empty(), problem.reason, problem.what};
 }
 
 bool Announcer::is_due_to_announce() const {
@@ -121,13 +121,13 @@ asio::awaitable<void> Announcer::announce() {
 }
 
 asio::awaitable<void> Announcer::renew() {
-  const std::string former_cluster = cluster_id_;
+  const std::string announced_as = fingerprint_;
   const Outcome outcome = co_await call_host("PUT", {});
   const bool has_expired = outcome && outcome->status == 404;
   if (has_expired) node::log::warn("the cluster took this host for failed or removed; announcing it again");
   if (!has_expired && !accept(outcome)) report(outcome);
-  // A restored cluster has another id, and the services of the backup.
-  if (has_expired || cluster_id_ != former_cluster) announced_.reset();
+  // A restore, another client or an announcement that was delayed at a member has changed the host's records.
+  if (has_expired || fingerprint_ != announced_as) announced_.reset();
 }
 
 asio::awaitable<void> Announcer::leave() {
@@ -197,7 +197,9 @@ bool Announcer::accept(const Outcome& outcome) try {
   fields.at("voters").get_to(notes.members);
   fields.at("datacenter").get_to(notes.datacenter);
   fields.at("session_ttl_min_ms").get_to(notes.session_ttl_min_ms);
-  const bool is_first = std::exchange(cluster_id_, fields.at("cluster").get<std::string>()).empty();
+  const bool is_first = fingerprint_.empty();
+  fingerprint_ = fields.at("cluster").get<std::string>() + " " + fields.at("fingerprint").get<std::string>();
+  cluster_.note_usable();
   if (std::exchange(problem_, std::nullopt) || is_first)
     node::log::info("the cluster has this host as " + options_.node_name + " at " + address_);
   if (std::exchange(voters_, notes.members) != notes.members) cluster_.prefer(voters_);

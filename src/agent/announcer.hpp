@@ -1,5 +1,5 @@
 // agent/announcer.hpp: keeps the cluster's catalog equal to the host's, and the host alive there
-// (docs/internals/agent.md, AG9). One call is in flight at a time, so that an older state cannot overtake a newer one.
+// (docs/internals/agent.md, AG9). One call is in flight at a time.
 // Threads: the I/O thread.
 #pragma once
 
@@ -57,7 +57,8 @@ class Announcer {
   LocalStore& store_;
   Cluster& cluster_;
   std::string address_;
-  std::string cluster_id_;
+  // This text names the cluster, and the state of the host's records in it at the last call.
+  std::string fingerprint_;
   std::vector<std::string> voters_;
   // This is the store's version that the cluster has, unless that is in doubt.
   std::optional<Revision> announced_;

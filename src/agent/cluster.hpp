@@ -2,6 +2,7 @@
 // Threads: the I/O thread.
 #pragma once
 
+#include <algorithm>
 #include <asio/any_io_executor.hpp>
 #include <asio/awaitable.hpp>
 #include <chrono>
@@ -27,6 +28,13 @@ class Cluster {
   static client::HttpTerms terms(std::chrono::milliseconds within = member_within);
   asio::awaitable<client::HttpClient::Outcome> call(client::HttpCall call, client::HttpTerms terms);
 
+  // The announcer calls this whenever the leader has renewed the host.
+  void note_usable() { usable_at_ = std::chrono::steady_clock::now(); }
+  // Returns when a call that began at this time has gone too long without a usable member.
+  std::chrono::steady_clock::time_point deadline_of(std::chrono::steady_clock::time_point began) const {
+    return std::max(began, usable_at_) + member_within;
+  }
+
   // Asks these members first, in an order of this agent's own, so that many agents spread over them.
   void prefer(std::vector<std::string> voters);
   const std::vector<std::string>& candidates() const { return members_.candidates(); }
@@ -34,6 +42,7 @@ class Cluster {
  private:
   client::Members members_;
   const std::shared_ptr<client::HttpClient> client_;
+  std::chrono::steady_clock::time_point usable_at_;
 };
 
 }  // namespace bellwether::agent

@@ -20,9 +20,9 @@ constexpr auto own_headers = std::to_array<std::string_view>(
 // A member that serves reads but turns blocking queries away is not asked more often than this.
 constexpr std::chrono::milliseconds attempts_apart{250};
 
-bool may_repeat(const client::HttpCall& call) {
-  return call.method == "GET" || call.target.starts_with("/v1/session/renew/");
-}
+bool is_renewal(const client::HttpCall& call) { return call.target.starts_with("/v1/session/renew/"); }
+
+bool may_repeat(const client::HttpCall& call) { return call.method == "GET" || is_renewal(call); }
 
 http::Response response_to_failure(client::HttpFailure failed, bool is_write) {
   if (is_write && failed.is_in_doubt) {
@@ -105,14 +105,29 @@ asio::awaitable<http::Response> Forwarder::forward(client::HttpCall call, consul
     has_given_way = has_given_way || (!is_write && memory_.used() > in_flight_bytes_max);
     if (has_given_way) cancellation.cancel();
   };
-  client::HttpTerms terms = Cluster::terms(Cluster::member_within + client::time_to_send(held_bytes));
-  terms.may_repeat = !is_write;
-  terms.cancellation = cancellation;
   auto calling = waiting.index > 0 ? wait_for_change(std::move(call), waiting, cancellation)
-                                   : cluster_.call(std::move(call), std::move(terms));
+                                   : call_in_turn(std::move(call), cancellation);
   client::HttpClient::Outcome outcome = co_await std::move(calling);
   if (outcome) co_return response_for_caller(*std::move(outcome));
   co_return has_given_way ? no_memory() : response_to_failure(std::move(outcome.error()), is_write);
+}
+
+// A renewal does not wait for a turn, because a lock depends on it. Other calls wait as long as the cluster is usable.
+asio::awaitable<client::HttpClient::Outcome> Forwarder::call_in_turn(client::HttpCall call,
+                                                                     client::Cancellation cancellation) {
+  using std::chrono::steady_clock;
+  const auto began = steady_clock::now();
+  const client::Cancellation woken;
+  const client::Cancellation::Hook hook(cancellation, [woken] { woken.cancel(); });
+  const auto turn = is_renewal(call) ? turns_.force(0) : turns_.acquire(1, [woken] { woken.cancel(); });
+  while (turn.is_waiting() && !woken.is_cancelled() && steady_clock::now() < cluster_.deadline_of(began))
+    co_await client::pause_for(cluster_.deadline_of(began) - steady_clock::now(), woken);
+  client::HttpTerms terms = Cluster::terms();
+  // A call without a turn fails at once.
+  terms.until = turn ? cluster_.deadline_of(began) + client::time_to_send(call.body.size()) : began;
+  terms.may_repeat = may_repeat(call);
+  terms.cancellation = cancellation;
+  co_return co_await cluster_.call(std::move(call), std::move(terms));
 }
 
 // When the wait at one member fails, a plain read finds the next one. Only that read has a time limit that is short
@@ -136,9 +151,7 @@ asio::awaitable<client::HttpClient::Outcome> Forwarder::wait_for_change(client::
     client::HttpClient::Outcome outcome = co_await cluster_.call(std::move(query), std::move(terms));
     if (outcome) co_return outcome;
 
-    terms = Cluster::terms();
-    terms.cancellation = cancellation;
-    outcome = co_await cluster_.call(call, std::move(terms));
+    outcome = co_await call_in_turn(call, cancellation);
     if (!outcome || has_changed_since(*outcome, waiting.index) || steady_clock::now() >= end)
       co_return outcome;
     member = outcome->member;

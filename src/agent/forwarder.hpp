@@ -39,11 +39,15 @@ class Forwarder {
                                           client::Cancellation cancellation);
 
  private:
+  asio::awaitable<client::HttpClient::Outcome> call_in_turn(client::HttpCall call,
+                                                            client::Cancellation cancellation);
   asio::awaitable<client::HttpClient::Outcome> wait_for_change(client::HttpCall call, consul::Waiting waiting,
                                                                client::Cancellation cancellation);
 
   Cluster& cluster_;
   transport::Semaphore memory_{in_flight_bytes_max};
+  // When a member dies, all its blocking queries need new connections. So many TLS handshakes at once would time out.
+  transport::Semaphore turns_{client::HttpClient::kept_connections_max};
 };
 
 }  // namespace bellwether::agent

@@ -210,16 +210,13 @@ asio::awaitable<Result<MemberResponse>> HttpClient::attempt_at(std::string addre
       if (!attempt.terms.spares_progress || !is_progressing) connection.close_as_silent();
     });
     const bool is_new = attempt.line->prepared == Clock::time_point();
-    // The kernel accepts connections for a member that hangs. In a single round the greeting is needed only
-    // to pass over such a member before it gets the only copy of a write.
-    const bool greets = round_timeout_ ? !attempt.terms.may_repeat && members_.candidates().size() > 1
-                                       : is_new || Clock::now() - attempt.line->prepared > greeting_lasts;
+    const bool greets = needs_greeting(attempt);
     if (is_new || greets) answer = co_await prepare(*attempt.line, greets, attempt.silent_after);
     served.own_host = connection.own_host();
     // A member that turns a client away closes the connection after its response, which then counts for the
     // call.
-    const bool is_turned_away =
-        answer && answer->status != 0 && answer->status != 200 && !connection.takes_request();
+    const bool is_turned_away = answer && answer->status != 0 && answer->status != 200 &&
+                                (!connection.takes_request() || (is_forwarding() && answer->status == 503));
     if (answer && !is_turned_away) {
       const Waiting waiting(shared_from_this(), address, attempt);
       const auto within = attempt.terms.held + member_answers_within + time_to_send(attempt.call.body.size());
@@ -233,6 +230,16 @@ asio::awaitable<Result<MemberResponse>> HttpClient::attempt_at(std::string addre
   static_cast<HttpAnswer&>(served) = *std::move(answer);
   served.member = std::move(address);
   co_return served;
+}
+
+// The kernel accepts connections and requests for a member that hangs. A greeting passes over such a member before it
+// gets the only copy of a write. A client that makes a single round needs the greeting for nothing else.
+bool HttpClient::needs_greeting(const Attempt& attempt) const {
+  const bool guards_write = !attempt.terms.may_repeat && members_.candidates().size() > 1;
+  if (round_timeout_) return guards_write;
+  const Clock::time_point prepared = attempt.line->prepared;
+  return prepared == Clock::time_point() || Clock::now() - prepared > greeting_lasts ||
+         (guards_write && is_forwarding());
 }
 
 // Opens the line if it is new. The greeting asks for the members, and its response is returned.
@@ -320,8 +327,7 @@ std::unique_ptr<HttpClient::Line> HttpClient::take_line(const std::string& addre
     kept.pop_back();
     const ConnectionLogin& login = line->connection.login();
     // A member closes a connection whose login is no longer valid, but not one that only sends a token.
-    const bool is_stale =
-        authentication_ == Authentication::by_login ? login.is_outdated() : login.is_replaced();
+    const bool is_stale = is_forwarding() ? login.is_replaced() : login.is_outdated();
     if (line->connection.takes_request() && !is_stale) return line;
   }
   return std::make_unique<Line>(executor_, address, authentication_);

@@ -134,6 +134,8 @@ class HttpClient : public std::enable_shared_from_this<HttpClient> {
   };
   class Waiting;
 
+  bool is_forwarding() const { return authentication_ == Authentication::by_header; }
+  bool needs_greeting(const Attempt& attempt) const;
   asio::awaitable<Result<MemberResponse>> attempt_at(std::string address, Attempt& attempt);
   asio::awaitable<Result<HttpAnswer>> prepare(Line& line, bool greets, std::chrono::milliseconds within);
   asio::awaitable<Result<void>> check_cluster(Line& line, std::chrono::milliseconds within);

@@ -18,11 +18,11 @@ constexpr std::size_t first_piece_bytes = 2 * 1024;
 constexpr std::size_t later_piece_bytes = 64 * 1024;
 constexpr std::size_t http_answer_bytes_max = 1024 * 1024 * 1024;
 
-std::string text_of(const std::string& address, const HttpCall& call, const std::string& token) {
+std::string text_of(const std::string& address, const HttpCall& call, const std::string& headers) {
   std::string text = call.method + " " + call.target + " HTTP/1.1\r\nHost: " + address + "\r\n";
   if (const TraceParent trace = read_traceparent(call.traceparent))
     text += "traceparent: " + to_string(trace) + "\r\n";
-  if (!token.empty()) text += "Authorization: Bearer " + token + "\r\n";
+  text += headers;
   text += "Content-Length: " + std::to_string(call.body.size()) + "\r\n\r\n";
   return text += call.body;
 }
@@ -89,7 +89,7 @@ asio::awaitable<Result<void>> HttpConnection::open(std::chrono::milliseconds wit
 asio::awaitable<Result<HttpAnswer>> HttpConnection::ask(const HttpCall& call,
                                                         std::chrono::milliseconds within) {
   expect_within(within);
-  std::string request = std::exchange(login_line_, {}) + text_of(address_, call, token_for(call));
+  std::string request = std::exchange(login_line_, {}) + text_of(address_, call, headers_for(call));
   // A member that refuses a long request may close before it has read all. What it has said is worth reading even so.
   const std::error_code write_error = co_await stream_.write_all(std::move(request));
   transport::HttpResponseParser parser;
@@ -117,9 +117,11 @@ asio::awaitable<Result<HttpAnswer>> HttpConnection::ask(const HttpCall& call,
   co_return std::move(parser.response());
 }
 
-std::string HttpConnection::token_for(const HttpCall& call) {
-  if (authentication_ == Authentication::by_login || stream_.tls() == nullptr) return {};
-  return call.token ? *call.token : login_.token_for(stream_);
+std::string HttpConnection::headers_for(const HttpCall& call) {
+  if (authentication_ == Authentication::by_login) return {};
+  // A token is never sent without TLS.
+  const std::string token = stream_.tls() == nullptr ? "" : call.token.value_or(login_.token_for(stream_));
+  return "Bellwether-Forwarded: 1\r\n" + (token.empty() ? "" : "Authorization: Bearer " + token + "\r\n");
 }
 
 bool HttpConnection::takes_request() {
@@ -134,6 +136,9 @@ void HttpConnection::close(Error why) {
   if (!closed_by_) closed_by_ = std::move(why);
   std::error_code ignored;
   dial_.cancel();
+  // Without a reset, the kernel would still deliver an abandoned request when a broken link returns.
+  if (authentication_ == Authentication::by_header)
+    stream_.socket().set_option(asio::socket_base::linger(true, 0), ignored);
   stream_.close(ignored);
 }
 

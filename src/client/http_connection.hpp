@@ -45,8 +45,8 @@ class HttpConnection {
   const std::string& own_host() const { return own_host_; }
 
  private:
-  // Returns an empty string if the request needs no token, or must not have one because there is no TLS.
-  std::string token_for(const HttpCall& call);
+  // Returns the header lines of a forwarded request, and an empty string on a connection with a login.
+  std::string headers_for(const HttpCall& call);
   void expect_within(std::chrono::milliseconds within);
   // Closes the connection, and returns the first reason that there was for that.
   tl::unexpected<Error> fail(std::error_code code, std::string what);

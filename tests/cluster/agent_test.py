@@ -361,13 +361,36 @@ class AgentInOutage(AgentTest):
         member.start()
         until(lambda: passing_hosts(agent, "web") == [agent.name], "the registration has arrived")
 
-    def test_a_write_without_a_response_gets_504(self) -> None:
+    def test_a_write_without_a_response_gets_504_and_is_not_begun_later(self) -> None:
+        """A member once carried such a write out when it thawed, and so undid the caller's later ones."""
         member = self.cluster.add_node()
         agent = self.cluster.add_agent()
         member.signal(signal.SIGSTOP)
         write, read = send(agent, "PUT", "/v1/kv/a", b"1"), send(agent, "GET", "/v1/kv/a")
         self.assert_refused(504, "may or may not", receive(write))
         self.assert_refused(500, "No cluster leader", receive(read))
+        member.signal(signal.SIGCONT)
+        put(agent, "/v1/kv/b", b"2")
+        self.assertEqual(["b"], get(agent, "/v1/kv/?keys"))
+
+    def test_a_write_passes_over_a_frozen_member(self) -> None:
+        """The test cannot know which member the agent uses, so it freezes each in turn."""
+        members = self.cluster.start(3)
+        agent = self.cluster.add_agent()
+        for member in members:
+            self.cluster.wait_until_whole(3)
+            put(agent, "/v1/kv/a", b"before")
+            member.signal(signal.SIGSTOP)
+            put(agent, "/v1/kv/a", b"frozen")
+            member.signal(signal.SIGCONT)
+
+    def test_another_client_cannot_change_a_hosts_services_for_long(self) -> None:
+        member = self.cluster.add_node()
+        agent = self.cluster.add_agent()
+        register(agent, "web")
+        until(lambda: passing_hosts(member, "web") == [agent.name], "the registration has arrived")
+        put(member, "/v1/catalog/deregister", {"Node": agent.name, "ServiceID": "web"})
+        until(lambda: passing_hosts(member, "web") == [agent.name], "a renewal has revealed the change", 30)
 
     def test_a_blocking_query_survives_the_kill_of_its_member(self) -> None:
         """The test cannot know which member has the query, so it kills each in turn."""

@@ -15,6 +15,17 @@ constexpr std::uint32_t level_with_hosts = state::jobs_level;
 constexpr std::size_t host_steps_max = 1'000;
 constexpr std::size_t measured_services_max = 64;
 
+bool has_many_services(const state::Store& store, NodeId node) {
+  return count_services_at_external_node(store, node) > measured_services_max;
+}
+
+Registry::Done with_fingerprint(std::shared_ptr<const std::uint64_t> fingerprint,
+                                Registry::OnFingerprint done) {
+  return [fingerprint = std::move(fingerprint), done = std::move(done)](const auto& is_alive) {
+    done(is_alive.map([&](bool lives) { return lives ? std::optional(*fingerprint) : std::nullopt; }));
+  };
+}
+
 }  // namespace
 
 void Registry::look_up_host(const std::string& name, const std::string& address,
@@ -32,7 +43,7 @@ void Registry::look_up_host(const std::string& name, const std::string& address,
       [node](const state::Store& store) { return find_host(store, node); }, std::move(go_on));
 }
 
-void Registry::announce_host(HostState state, Cost size, const service::GrantPtr& grant, Done done) {
+void Registry::announce_host(HostState state, Cost size, const service::GrantPtr& grant, OnFingerprint done) {
   if (auto denial = service::refuse(grant, service::OfHost{state.name}))
     return done(tl::unexpected(*std::move(denial)));
   if (const auto outdated = service_.store()->member_below(level_with_hosts)) {
@@ -41,30 +52,36 @@ void Registry::announce_host(HostState state, Cost size, const service::GrantPtr
                 "node " + std::to_string(number(*outdated)) + " runs an older release, without agents",
                 "upgrade all members first")));
   }
-  auto pass = [this, name = state.name, address = state.address, done](const auto& is_equal) {
-    if (!is_equal) return done(is_equal);
-    look_up_host(name, address, service::own_work, done, [this, done](const std::optional<Host>& host) {
-      host ? revive_host(*host, done) : done(false);
+  const auto fingerprint = std::make_shared<std::uint64_t>();
+  auto pass = [this, name = state.name, address = state.address,
+               tell = with_fingerprint(fingerprint, std::move(done))](const auto& is_equal) {
+    if (!is_equal) return tell(is_equal);
+    look_up_host(name, address, service::own_work, tell, [this, tell](const std::optional<Host>& host) {
+      host ? revive_host(*host, tell) : tell(false);
     });
   };
   service_.workers().run(
       size, [state = std::move(state)]() mutable { return instances_of(std::move(state)); },
-      [this, size, pass = std::move(pass)](std::vector<Instance> wanted) {
-        store_host(std::move(wanted), size, pass);
+      [this, size, fingerprint, pass = std::move(pass)](std::vector<Instance> wanted) {
+        store_host(std::move(wanted), size, fingerprint, pass);
       });
 }
 
-void Registry::store_host(std::vector<Instance> instances, Cost size, Done done) {
+void Registry::store_host(std::vector<Instance> instances, Cost size,
+                          const std::shared_ptr<std::uint64_t>& fingerprint, Done done) {
   const auto wanted = std::make_shared<std::vector<Instance>>(std::move(instances));
   const NodeId node = wanted->front().member;
   Task task;
   task.places = [node](const state::Store& store) { return places_of_host(store, node); };
-  task.plan = [wanted](const state::Store& store, std::vector<Instance> found) {
+  task.brought = size;
+  task.has_many_places = [node](const state::Store& store) { return has_many_services(store, node); };
+  Task in_full_store = task;
+  task.plan = [wanted, node, fingerprint](const state::Store& store, std::vector<Instance> found) {
+    *fingerprint = fingerprint_of_host(store, node);
     return plan_host(store, std::move(found), *wanted);
   };
-  task.brought = size;
-  task.has_many_places = [node](const state::Store& store) {
-    return count_services_at_external_node(store, node) > measured_services_max;
+  in_full_store.plan = [wanted](const state::Store& /*store*/, std::vector<Instance> found) {
+    return plan_host_in_full_store(std::move(found), *wanted);
   };
   // Freeing a large host takes milliseconds, too.
   auto finish = [this, wanted, size, done = std::move(done)](const auto& is_equal) {
@@ -72,7 +89,13 @@ void Registry::store_host(std::vector<Instance> instances, Cost size, Done done)
         size, [wanted] { return std::exchange(*wanted, {}).size(); }, [](std::size_t /*count*/) {});
     done(is_equal);
   };
-  change_until_equal(std::make_shared<const Task>(std::move(task)), std::move(finish), host_steps_max);
+  auto fall_back = [this, removals = std::make_shared<const Task>(std::move(in_full_store)),
+                    finish = std::move(finish)](const tl::expected<bool, ErrorAnswer>& is_equal) {
+    if (is_equal || is_equal.error().code != ErrorCode::store_full) return finish(is_equal);
+    change_until_equal(
+        removals, [finish, is_equal](const auto& /*removed*/) { finish(is_equal); }, host_steps_max);
+  };
+  change_until_equal(std::make_shared<const Task>(std::move(task)), std::move(fall_back), host_steps_max);
 }
 
 void Registry::change_until_equal(const std::shared_ptr<const Task>& task, Done done,
@@ -99,12 +122,24 @@ void Registry::revive_host(const Host& host, Done done) {
 }
 
 void Registry::renew_host(const std::string& name, const std::string& address, const service::GrantPtr& grant,
-                          Done done) {
-  OnHost renew = [this, done](const std::optional<Host>& host) {
-    if (!host || !host->is_alive()) return done(false);
-    service_.store()->renew(host->session, service::own_work, done);
+                          OnFingerprint done) {
+  const auto fingerprint = std::make_shared<std::uint64_t>();
+  const Done tell = with_fingerprint(fingerprint, std::move(done));
+  OnHost renew = [this, fingerprint, tell](const std::optional<Host>& host) {
+    if (!host || !host->is_alive()) return tell(false);
+    const NodeId node = host->id;
+    service_.store()->ask(
+        service::StoreService::Freshness::present, service::own_work, access::Right::token,
+        [node](const state::Store& store) {
+          return Cost{.records = 1 + checks_max * count_services_at_external_node(store, node)};
+        },
+        [node](const state::Store& store) { return fingerprint_of_host(store, node); },
+        [this, session = host->session, fingerprint, tell](const auto& present) {
+          *fingerprint = present.value_or(0);
+          service_.store()->renew(session, service::own_work, tell);
+        });
   };
-  look_up_host(name, address, grant, std::move(done), std::move(renew));
+  look_up_host(name, address, grant, tell, std::move(renew));
 }
 
 void Registry::remove_host(const std::string& name, const std::string& address,

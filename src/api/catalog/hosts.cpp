@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <map>
+#include <ranges>
 #include <set>
+#include <tuple>
 #include <utility>
 
 #include "protocol/error_answer.hpp"
@@ -24,6 +26,13 @@ bool is_stored_as(const state::Store& store, const Instance& stored, const Insta
            const KeyRecord* present = store.keys().present(record.first);
            return present != nullptr && present->value == record.second.value;
          });
+}
+
+bool misleads(const Instance& stored, const Instance& wanted) {
+  const Service& was = stored.service;
+  const Service& is = wanted.service;
+  return (wanted.health() == Health::critical && stored.health() != Health::critical) ||
+         std::tie(was.name, was.address, was.port) != std::tie(is.name, is.address, is.port);
 }
 
 // A step is one transaction, and should not hold up the writes of others.
@@ -148,6 +157,39 @@ std::vector<Place> places_of_host(const state::Store& store, NodeId node) {
   std::vector<Place> places = places_at_external_node(store, node, Registry::services_max);
   places.insert(places.begin(), {{}, node, {}});
   return places;
+}
+
+std::uint64_t fingerprint_of_host(const state::Store& store, NodeId node) {
+  constexpr std::uint64_t multiplier = 0x9e37'79b9'7f4a'7c15;
+  const std::string kept_alive = key_of({{}, node, {}}) + '\0' + std::string(host_check_id);
+  std::uint64_t fingerprint = 0;
+  for (const Place& place : places_of_host(store, node)) {
+    store.keys().visit_present(range_of(place), [&](const KeyRecordPtr& record) {
+      if (record->key != kept_alive) fingerprint = (fingerprint + record->modified) * multiplier;
+      return true;
+    });
+  }
+  return fingerprint;
+}
+
+Registry::Planned plan_host_in_full_store(std::vector<Instance> found, const std::vector<Instance>& wanted) {
+  // The first check of the host's record is the one that the agent renews.
+  const bool has_host_failed =
+      std::ranges::any_of(wanted.front().states | std::views::drop(1),
+                          [](const CheckState& state) { return state.finding.health == Health::critical; });
+  const bool is_known = !found.empty() && found.front().service.name.empty();
+  const bool hides_failure = has_host_failed && is_known && found.front().health() != Health::critical;
+  std::map<std::string_view, const Instance*> by_id;
+  for (const Instance& instance : wanted) by_id[instance.service.id] = &instance;
+  HostStep step;
+  for (Instance& stored : found) {
+    if (stored.service.name.empty() || step.is_full()) continue;
+    const auto next = by_id.find(stored.service.id);
+    if (hides_failure || next == by_id.end() || misleads(stored, *next->second))
+      step.remove(std::move(stored));
+  }
+  if (step.change().before.empty()) return std::nullopt;
+  return std::move(step.change());
 }
 
 Registry::Planned plan_host(const state::Store& store, std::vector<Instance> found,

@@ -58,9 +58,14 @@ std::optional<ErrorAnswer> refuse_other_address(const Host& host, std::string_vi
 std::vector<Instance> instances_of(HostState state);
 // Returns the places of all instances that the catalog has for the node. The record of the node is the first.
 std::vector<Place> places_of_host(const state::Store& store, NodeId node);
+// Returns a number that changes with each write to the node's records, except those that keep the host alive.
+std::uint64_t fingerprint_of_host(const state::Store& store, NodeId node);
 // Plans the next small step from `found`, the instances at those places, to `wanted`, which instances_of() has
 // returned. The plan is nullopt if the two are equal.
 Registry::Planned plan_host(const state::Store& store, std::vector<Instance> found,
                             const std::vector<Instance>& wanted);
+// A full store takes only deletions. So this step removes the instances that would mislead clients: those that are gone,
+// have failed or have moved. The plan is nullopt if none is left.
+Registry::Planned plan_host_in_full_store(std::vector<Instance> found, const std::vector<Instance>& wanted);
 
 }  // namespace bellwether::catalog

@@ -61,6 +61,8 @@ class Registry {
   using CheckIds = std::map<std::string, std::vector<std::string>>;
   // Gets false if there is no such service or check.
   using Done = std::function<void(const tl::expected<bool, ErrorAnswer>&)>;
+  // Gets the fingerprint of a living host (hosts.hpp), or nullopt if the host is unknown or critical.
+  using OnFingerprint = std::function<void(const tl::expected<std::optional<std::uint64_t>, ErrorAnswer>&)>;
   // Has nullopt if what should be changed is not there.
   using Planned = tl::expected<std::optional<Change>, ErrorAnswer>;
 
@@ -102,10 +104,9 @@ class Registry {
   // These three serve the agent of a host (AG9), and are defined in host_registry.cpp. An empty address matches any
   // agent. `size` is that of the state.
   // Makes the catalog equal to the state, and then lets the host's check pass.
-  void announce_host(HostState state, Cost size, const service::GrantPtr& grant, Done done);
-  // Gets false if the host is unknown or critical.
+  void announce_host(HostState state, Cost size, const service::GrantPtr& grant, OnFingerprint done);
   void renew_host(const std::string& name, const std::string& address, const service::GrantPtr& grant,
-                  Done done);
+                  OnFingerprint done);
   void remove_host(const std::string& name, const std::string& address, const service::GrantPtr& grant,
                    Done done);
 
@@ -133,7 +134,9 @@ class Registry {
   // Calls `use` if the grant and the address allow a call about the host, and else `failed`.
   void look_up_host(const std::string& name, const std::string& address, const service::GrantPtr& grant,
                     Done failed, OnHost use);
-  void store_host(std::vector<Instance> instances, Cost size, Done done);
+  // Sets `fingerprint` to that of the store in which it has found the host equal to the instances.
+  void store_host(std::vector<Instance> instances, Cost size,
+                  const std::shared_ptr<std::uint64_t>& fingerprint, Done done);
   void change_until_equal(const std::shared_ptr<const Task>& task, Done done, std::size_t steps_left);
   void revive_host(const Host& host, Done done);
   void change(Task task, Done done);

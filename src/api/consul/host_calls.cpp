@@ -55,12 +55,12 @@ void HostCalls::announce(const std::string& name, const http::Request& request, 
   read_body(service_.workers(), request, read_host, std::move(store));
 }
 
-catalog::Registry::Done HostCalls::with_cluster(const std::string& name, const http::Request& request,
-                                                Reply done) {
+catalog::Registry::OnFingerprint HostCalls::with_cluster(const std::string& name,
+                                                         const http::Request& request, Reply done) {
   const service::ClientOrigin origin{request.client, std::string(request.header("host"))};
-  return [this, name, origin, done = std::move(done)](const auto& is_alive) {
-    if (!is_alive) return done(answer_error(is_alive.error()));
-    if (!*is_alive)
+  return [this, name, origin, done = std::move(done)](const auto& fingerprint) {
+    if (!fingerprint) return done(answer_error(fingerprint.error()));
+    if (!*fingerprint)
       return done(refuse(404, "the host " + name + " is unknown or critical: send its whole state"));
     const Packet answer = service_.status();
     const auto* status = std::get_if<StatusAnswer>(&answer);
@@ -68,6 +68,7 @@ catalog::Registry::Done HostCalls::with_cluster(const std::string& name, const h
     const service::ShownAddresses shown = service_.addresses_for(origin);
     JsonWriter writer;
     writer.open_object().text("cluster", status->cluster).text("datacenter", service_.datacenter());
+    writer.word("fingerprint", std::to_string(**fingerprint));
     writer.number("session_ttl_min_ms", static_cast<std::uint64_t>(ttl_min_.count())).open_list("voters");
     for (const MemberStatus& member : status->members) {
       if (member.vote) writer.item(shown.of(member.address));

@@ -31,7 +31,8 @@ class HostCalls {
  private:
   void announce(const std::string& name, const http::Request& request, Reply done);
   // Returns a callback that responds with what an agent needs to know about the cluster.
-  catalog::Registry::Done with_cluster(const std::string& name, const http::Request& request, Reply done);
+  catalog::Registry::OnFingerprint with_cluster(const std::string& name, const http::Request& request,
+                                                Reply done);
 
   service::Service& service_;
   catalog::Registry registry_;

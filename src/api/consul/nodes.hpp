@@ -31,6 +31,8 @@ class Nodes {
   // Returns the name of the host if these are the nodes of an agent, and an empty string at a member.
   std::string own_host_name() const;
   std::string name_of(NodeId id) const;
+  // Returns true for an external node that an agent has announced.
+  bool is_host(NodeId id) const { return external(id).place_of_host_check().has_value(); }
   bool has_leader() const { return status_.leader.has_value(); }
   const std::vector<MemberStatus>& all() const { return status_.members; }
   const MemberStatus* find(NodeId id) const;                 // null: it is no member any more

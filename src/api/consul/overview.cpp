@@ -52,7 +52,7 @@ std::string service_at_a_glance(const catalog::Instance& instance, const Nodes& 
   writer.open_object().text("name", instance.service.name).text("id", instance.service.id);
   writer.number("member", number(catalog::is_external(instance.member) ? nobody : instance.member))
       .text("address", address_of(instance, nodes));
-  if (catalog::is_external(instance.member)) writer.text("node", instance.service.external_node);
+  if (nodes.is_host(instance.member)) writer.text("node", instance.service.external_node);
   writer.word("health", name_of(health.of(instance))).open_list("problems");
   for (const std::string& problem : health.problems_of(instance)) {
     if (with_output) writer.item(problem.substr(0, shown_bytes_max));

@@ -12,6 +12,7 @@
 
 #include "api/http/await_result.hpp"
 #include "api/http/cross_site.hpp"
+#include "api/http/forwarded.hpp"
 #include "api/http/limits.hpp"
 #include "api/http/login_calls.hpp"
 #include "api/http/request_span.hpp"
@@ -399,6 +400,7 @@ const std::string& Session::client() {
 
 // The answer may take minutes, and nobody needs it any more once the other has gone.
 asio::awaitable<Response> Session::ask_front_end(Request request) {
+  if (auto late = refuse_forwarded(request, socket_.socket().native_handle(), service_)) co_return *late;
   request.client = client();
   if (std::error_code has_gone; destination_.empty())
     destination_ = socket_.socket().local_endpoint(has_gone).address().to_string();

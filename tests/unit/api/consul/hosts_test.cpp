@@ -101,6 +101,39 @@ TEST_F(HostsTest, AFailedHostTakesItsServicesOutUntilItAnnouncesThemAgain) {
   EXPECT_THAT(passing(), ElementsAre("1", "2"));
 }
 
+// An announcement that a frozen member carried out late left a failed service passing for a minute.
+TEST_F(HostsTest, ARenewalRevealsEveryOtherWriteToTheHost) {
+  const auto fingerprint = [this] { return nlohmann::json::parse(answered->body).at("fingerprint"); };
+  const std::string two = service("web", "1", R"({"CheckID":"c","Status":"critical"})") + "," + service("db");
+  for (const std::string& late :
+       {service("web", "1", R"({"CheckID":"c","Status":"passing"})") + "," + service("db"), service("db")}) {
+    announce("a", two);
+    const nlohmann::json announced = fingerprint();
+    announce("b", late);
+    put("/v1/hosts/a", "");
+    EXPECT_EQ(fingerprint(), announced);
+    announce("a", late);
+    put("/v1/hosts/a", "");
+    EXPECT_NE(fingerprint(), announced);
+  }
+}
+
+TEST_F(HostsTest, AFullStoreDropsWhatHasFailedOrIsGone) {
+  const auto checked = [](const std::string& id, const std::string& status) {
+    return service("web", id, R"({"CheckID":")" + id + R"(","Status":")" + status + "\"}");
+  };
+  announce("a", checked("fails", "passing") + "," + checked("stays", "passing") + "," + many_services(0, 40));
+  node.keys.is_full = true;
+  EXPECT_EQ(
+      announce("a", checked("fails", "critical") + "," + checked("stays", "passing") + "," + service("db")),
+      507);
+  EXPECT_THAT(passing(), ElementsAre("stays"));
+  EXPECT_EQ(put("/v1/hosts/a", "").status, 200);
+  const std::string in_maintenance = R"({"Address":"192.0.2.1","Checks":[{"CheckID":"m"}],"Services":[)";
+  EXPECT_EQ(put("/v1/hosts/a", in_maintenance + checked("stays", "passing") + "]}").status, 507);
+  EXPECT_THAT(passing(), IsEmpty());
+}
+
 TEST_F(HostsTest, ALivingHostKeepsItsName) {
   announce("a", service("web", "1"));
   put("/v1/catalog/register", R"({"Node":"a","Address":"192.0.2.2"})");

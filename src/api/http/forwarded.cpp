@@ -1,0 +1,27 @@
+#include "api/http/forwarded.hpp"
+
+#include <poll.h>
+
+#include "service/store_service.hpp"
+
+namespace bellwether::http {
+namespace {
+
+// The kernel reports the peer's close even while earlier bytes are unread (poll(2), POLLRDHUP).
+bool is_closed_by_peer(int descriptor) {
+  pollfd polled{.fd = descriptor, .events = POLLRDHUP, .revents = 0};
+  return ::poll(&polled, 1, 0) > 0;
+}
+
+}  // namespace
+
+// A member that was frozen finds requests that their agents have given up. Such a write would undo later ones.
+std::optional<Response> refuse_forwarded(const Request& request, int descriptor, service::Service& service) {
+  if (!request.has("bellwether-forwarded")) return std::nullopt;
+  if (service.store() != nullptr && service.store()->is_ending())
+    return response_of(refuse(503, ErrorCode::leaving, "this member is stopping", "ask another one"));
+  if (request.method == Method::get || !is_closed_by_peer(descriptor)) return std::nullopt;
+  return response_of(refuse(503, ErrorCode::retry, "the agent has given this request up"));
+}
+
+}  // namespace bellwether::http
