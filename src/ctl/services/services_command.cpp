@@ -26,7 +26,7 @@ TableRow row_of(const Json& service) {
           text_in(service, "health"), problems};
 }
 
-// Only the instances of hosts and external nodes have a node. Without any, the table has no such column.
+// Only the instances of hosts have a node. Without any, the table has no such column.
 void add_host_column(std::vector<TableRow>& rows, const Json& services) {
   constexpr std::ptrdiff_t column = 2;
   if (std::none_of(services.begin(), services.end(),
