@@ -394,12 +394,8 @@ TEST_F(Rules, CriticalHostsAreNamedOneByOneUntilTheyAreMany) {
   const auto add_critical_host = [this](const std::string& name) {
     catalog::HostState host{name, "192.0.2.1", std::vector<catalog::Instance>(1)};
     host.instances[0].service.name = host.instances[0].service.id = "web";
-    command::Transaction puts;
-    for (const catalog::Instance& instance : catalog::instances_of(host)) {
-      for (const auto& [key, record] : catalog::records_of(instance))
-        puts.operations.emplace_back(command::Put{key, record.value});
-    }
-    node.keys.run(puts, [](const auto&) {});
+    const catalog::Edit edit({{}, catalog::instances_of(host)}, node.keys.store);
+    node.keys.run(edit.transaction(), [](const auto&) {});
   };
   add_critical_host("a");
   EXPECT_EQ(found(11s), "");
