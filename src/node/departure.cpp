@@ -19,8 +19,14 @@ constexpr const char* nobody_to_follow = "it cannot leave without a majority";
 
 }  // namespace
 
-Departure::Departure(asio::io_context& io, NodeId self, Engine& engine, Tails& tails, OnDone on_done)
-    : io_(io), self_(self), engine_(engine), tails_(tails), on_done_(std::move(on_done)) {}
+Departure::Departure(asio::io_context& io, NodeId self, Engine& engine, Tails& tails,
+                     service::ForwardedWrites& forwarded, OnDone on_done)
+    : io_(io),
+      self_(self),
+      engine_(engine),
+      tails_(tails),
+      forwarded_(forwarded),
+      on_done_(std::move(on_done)) {}
 
 void Departure::begin(Way way) {
   under_way_ = true;
@@ -32,12 +38,19 @@ void Departure::begin(Way way) {
 }
 
 asio::awaitable<void> Departure::run(Way way) {
+  co_await finish_forwarded_writes();
   engine_.step()->stop_serving();
   tails_.end_all("leaving");
   co_await hand_over();
   auto result = Result::stopped;
   if (way == Way::leave) result = co_await leave();
   on_done_(result);
+}
+
+asio::awaitable<void> Departure::finish_forwarded_writes() {
+  const auto deadline = Clock::now() + forwarded_writes_within;
+  forwarded_.close();
+  while (forwarded_.are_in_flight() && Clock::now() < deadline) co_await pause();
 }
 
 // ---- leadership

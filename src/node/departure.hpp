@@ -13,6 +13,7 @@
 
 #include "node/engine/engine.hpp"
 #include "node/reading/tails.hpp"
+#include "service/forwarded_writes.hpp"
 
 namespace bellwether::node {
 
@@ -22,15 +23,18 @@ class Departure : public std::enable_shared_from_this<Departure> {
   enum class Result { stopped, left, still_member };
   using OnDone = std::function<void(Result)>;
 
+  static constexpr std::chrono::milliseconds forwarded_writes_within{2'000};
   static constexpr std::chrono::milliseconds hand_over_within{2'000};
   static constexpr std::chrono::milliseconds leave_within{5'000};
 
-  Departure(asio::io_context& io, NodeId self, Engine& engine, Tails& tails, OnDone on_done);
+  Departure(asio::io_context& io, NodeId self, Engine& engine, Tails& tails,
+            service::ForwardedWrites& forwarded, OnDone on_done);
   void begin(Way way);
   bool is_under_way() const { return under_way_; }
 
  private:
   asio::awaitable<void> run(Way way);
+  asio::awaitable<void> finish_forwarded_writes();
   asio::awaitable<void> hand_over();
   asio::awaitable<Result> leave();
   asio::awaitable<bool> ask_to_be_removed();  // one attempt; true: decided
@@ -44,6 +48,7 @@ class Departure : public std::enable_shared_from_this<Departure> {
   NodeId self_;
   Engine& engine_;
   Tails& tails_;
+  service::ForwardedWrites& forwarded_;
   OnDone on_done_;
   std::string last_obstacle_ = "no leader was there to decide it";
   bool under_way_ = false;

@@ -389,8 +389,9 @@ void Node::begin_departure(Departure::Way way) {
   // hold up the leave itself.
   if (way == Departure::Way::leave && !engine_.replica().disk_stalled())
     write_membership(storage::Membership::leaving);
-  departure_ = std::make_shared<Departure>(io_, identity_.id, engine_, service_.tails(),
-                                           [this](Departure::Result result) { on_departed(result); });
+  departure_ =
+      std::make_shared<Departure>(io_, identity_.id, engine_, service_.tails(), service_.forwarded_writes(),
+                                  [this](Departure::Result result) { on_departed(result); });
   departure_->begin(way);
 }
 

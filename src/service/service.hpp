@@ -17,6 +17,7 @@
 #include "protocol/error_code.hpp"
 #include "protocol/packets.hpp"
 #include "service/client_addresses.hpp"
+#include "service/forwarded_writes.hpp"
 #include "service/problems.hpp"
 #include "service/reply.hpp"
 #include "service/rights.hpp"
@@ -132,6 +133,7 @@ class Service {
   std::shared_ptr<JobQueues> job_queues() const { return job_queues_.lock(); }
   void offer_problems(std::weak_ptr<ProblemList> problems) { problems_ = std::move(problems); }
   std::shared_ptr<ProblemList> problems() const { return problems_.lock(); }
+  ForwardedWrites& forwarded_writes() { return forwarded_writes_; }
 
  protected:
   // These functions run after the permission check. Front ends cannot call them, so none can skip the check.
@@ -143,6 +145,7 @@ class Service {
 
   WorkService at_once_;
   Waits waits_;
+  ForwardedWrites forwarded_writes_;
   std::weak_ptr<GroupMembers> group_members_;
   std::weak_ptr<JobQueues> job_queues_;
   std::weak_ptr<ProblemList> problems_;

@@ -3,11 +3,13 @@
 agent_tokens_test.py has the secured cluster, agent_files_test.py has --config-dir, and agent_hosts_test.py has the
 failures that need a network.
 """
+import concurrent.futures
 import os
 import shutil
 import signal
 import socket
 import subprocess
+import threading
 import time
 import unittest
 import uuid
@@ -383,6 +385,34 @@ class AgentInOutage(AgentTest):
             member.signal(signal.SIGSTOP)
             put(agent, "/v1/kv/a", b"frozen")
             member.signal(signal.SIGCONT)
+
+    def test_a_rolling_restart_fails_no_write(self) -> None:
+        """A member once stopped with forwarded writes in flight, and their callers got 504."""
+        members = self.cluster.start(3)
+        self.cluster.wait_until_whole(3)
+        agent = self.cluster.add_agent()
+        responses: list[tuple[int, bytes]] = []
+        is_over = threading.Event()
+
+        def write() -> None:
+            while not is_over.is_set():
+                response = call(agent, "PUT", "/v1/kv/a", b"1")
+                responses.append((response.status, response.body.strip()))
+
+        with concurrent.futures.ThreadPoolExecutor(8) as pool:
+            writers = [pool.submit(write) for _ in range(8)]
+            try:
+                for member in members:
+                    before = len(responses)
+                    until(lambda: len(responses) > before + 50, "the writers are busy")
+                    member.stop()
+                    member.start()
+                    self.cluster.wait_until_whole(3)
+            finally:
+                is_over.set()
+        for writer in writers:
+            writer.result()
+        self.assertEqual({(200, b"true")}, set(responses))
 
     def test_another_client_cannot_change_a_hosts_services_for_long(self) -> None:
         member = self.cluster.add_node()

@@ -13,15 +13,24 @@ bool is_closed_by_peer(int descriptor) {
   return ::poll(&polled, 1, 0) > 0;
 }
 
+tl::unexpected<Response> stopping() {
+  return tl::unexpected(
+      response_of(refuse(503, ErrorCode::leaving, "this member is stopping", "ask another one")));
+}
+
 }  // namespace
 
-// A member that was frozen finds requests that their agents have given up. Such a write would undo later ones.
-std::optional<Response> refuse_forwarded(const Request& request, int descriptor, service::Service& service) {
-  if (!request.has("bellwether-forwarded")) return std::nullopt;
-  if (service.store() != nullptr && service.store()->is_ending())
-    return response_of(refuse(503, ErrorCode::leaving, "this member is stopping", "ask another one"));
-  if (request.method == Method::get || !is_closed_by_peer(descriptor)) return std::nullopt;
-  return response_of(refuse(503, ErrorCode::retry, "the agent has given this request up"));
+tl::expected<service::ForwardedWrites::Ticket, Response> admit_forwarded(const Request& request,
+                                                                         int descriptor,
+                                                                         service::Service& service) {
+  if (!request.has("bellwether-forwarded")) return nullptr;
+  if (service.store() != nullptr && service.store()->is_ending()) return stopping();
+  if (request.method == Method::get) return nullptr;
+  // A member that was frozen finds requests that their agents have given up. Such a write would undo later ones.
+  if (is_closed_by_peer(descriptor))
+    return tl::unexpected(response_of(refuse(503, ErrorCode::retry, "the agent has given this request up")));
+  if (auto ticket = service.forwarded_writes().admit()) return ticket;
+  return stopping();
 }
 
 }  // namespace bellwether::http

@@ -3,7 +3,7 @@
 // Threads: the I/O thread.
 #pragma once
 
-#include <optional>
+#include <tl/expected.hpp>
 
 #include "api/http/request.hpp"
 #include "api/http/response.hpp"
@@ -12,7 +12,9 @@
 namespace bellwether::http {
 
 // Returns a refusal if the request is forwarded, and either this member is about to stop or the agent has closed the
-// socket with this descriptor.
-std::optional<Response> refuse_forwarded(const Request& request, int descriptor, service::Service& service);
+// socket with this descriptor. Only a forwarded write gets a ticket, which the caller keeps until it has the response.
+tl::expected<service::ForwardedWrites::Ticket, Response> admit_forwarded(const Request& request,
+                                                                         int descriptor,
+                                                                         service::Service& service);
 
 }  // namespace bellwether::http

@@ -400,7 +400,8 @@ const std::string& Session::client() {
 
 // The answer may take minutes, and nobody needs it any more once the other has gone.
 asio::awaitable<Response> Session::ask_front_end(Request request) {
-  if (auto late = refuse_forwarded(request, socket_.socket().native_handle(), service_)) co_return *late;
+  const auto ticket = admit_forwarded(request, socket_.socket().native_handle(), service_);
+  if (!ticket) co_return ticket.error();
   request.client = client();
   if (std::error_code has_gone; destination_.empty())
     destination_ = socket_.socket().local_endpoint(has_gone).address().to_string();
