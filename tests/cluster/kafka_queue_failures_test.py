@@ -287,8 +287,9 @@ class QueueWithoutSpace(FullDiskQueueTest):
 
 
 class LevelTest(QueueTest):
-    def level(self) -> int:
-        status = self.cluster.ctl("status", at=self.cluster.wait_until_serving()).stdout.decode()
+    def level(self, at: Node | None = None) -> int:
+        """Some older releases do not report the level, so a test of a mixed cluster names a newer member."""
+        status = self.cluster.ctl("status", at=at or self.cluster.wait_until_serving()).stdout.decode()
         return int(re.findall(r"; level (\d+)", status)[0])
 
 

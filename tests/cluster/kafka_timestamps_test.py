@@ -5,6 +5,7 @@ import random
 
 from case import OLD_PROGRAMS, ClusterTest, programs, with_older_release
 from harness.cluster import Node
+from harness.curl import curl
 from harness.waiting import until
 from small_kafka import LIST_OFFSETS, PRODUCE, Connection, batch, with_gzip
 from upgrade_test import RELEASES_TO_GO_BACK_TO
@@ -30,11 +31,9 @@ class Searches(ClusterTest):
         self.chance = random.Random(1)
         self.times: dict[str, list[int]] = {"orders": [], "messages": []}
 
-    def start(self) -> Node:
-        node: Node = self.cluster.add_node("--quiet")
+    def create_topics(self) -> None:
         self.ctl("topic", "orders", "--partitions", "1")
         self.ctl("topic", "junk", "--partitions", "1")
-        return node
 
     def ctl(self, *words: str) -> None:
         # Only the node is built of an older release.
@@ -85,7 +84,8 @@ class Searches(ClusterTest):
 
 class SearchByTimestamp(Searches):
     def test_reads_little_of_segments_and_of_packed_files(self) -> None:
-        node = self.start()
+        node = self.cluster.add_node("--quiet")
+        self.create_topics()
         self.fill(node, 50)
         self.restart(node)
         self.check_searches(node, read_mib_max=24)
@@ -99,13 +99,18 @@ class SearchByTimestamp(Searches):
 class UpgradedSearch(Searches):
     def test_finds_the_same_records_in_the_files_of_either_release(self) -> None:
         assert OLD_PROGRAMS is not None
-        if RELEASES_TO_GO_BACK_TO.isdisjoint(OLD_PROGRAMS.parts):
-            self.skipTest("that release cannot read what this one writes")
+        can_go_back = not RELEASES_TO_GO_BACK_TO.isdisjoint(OLD_PROGRAMS.parts)
         newer, self.cluster.programs = self.cluster.programs, OLD_PROGRAMS
-        node = self.start()
-        for other in (newer, OLD_PROGRAMS):
+        node = self.cluster.add_node("--quiet")
+        # The first releases have no topics, so they only begin the log.
+        if curl(node, "/v1/logs").status != 200:
+            self.cluster.programs = newer
+            self.restart(node)
+        self.create_topics()
+        for other in (newer, OLD_PROGRAMS) if can_go_back else (newer,):
             self.fill(node, 5)
-            self.pack(node)
+            if can_go_back:
+                self.pack(node)
             self.fill(node, 25)
             self.cluster.programs = other
             self.restart(node)

@@ -208,7 +208,7 @@ class HttpWorkersUpgrade(HttpQueueTest, LevelTest):
             self.assertNotEqual(200, worker.post("take"))
             self.assertRegex(str(worker.last), "upgrade|older")
             self.assertEqual(POLICY, configure(self.connect(follower), self.name, {"share.retry.backoff.ms": 1}))
-            self.assertLess(self.level(), JOBS_LEVEL)
+            self.assertLess(self.level(follower), JOBS_LEVEL)
         older.stop()
         older.start()
         self.cluster.wait_until_whole(3)
