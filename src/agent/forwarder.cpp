@@ -24,6 +24,11 @@ bool is_renewal(const client::HttpCall& call) { return call.target.starts_with("
 
 bool may_repeat(const client::HttpCall& call) { return call.method == "GET" || is_renewal(call); }
 
+bool needs_leader(const client::HttpCall& call) {
+  const bool is_stale = without_parameters(call.target, {"stale"}) != without_parameters(call.target, {});
+  return call.method != "GET" || !(is_stale || call.target.starts_with("/v1/status/"));
+}
+
 http::Response response_to_failure(client::HttpFailure failed, bool is_write) {
   if (is_write && failed.is_in_doubt) {
     return consul::refuse(504, "the write may or may not have been carried out: " + failed.error.what +
@@ -119,7 +124,8 @@ asio::awaitable<client::HttpClient::Outcome> Forwarder::call_in_turn(client::Htt
   const auto began = steady_clock::now();
   const client::Cancellation woken;
   const client::Cancellation::Hook hook(cancellation, [woken] { woken.cancel(); });
-  const auto turn = is_renewal(call) ? turns_.force(0) : turns_.acquire(1, [woken] { woken.cancel(); });
+  transport::Semaphore& turns = needs_leader(call) ? turns_ : leaderless_turns_;
+  const auto turn = is_renewal(call) ? turns.force(0) : turns.acquire(1, [woken] { woken.cancel(); });
   while (turn.is_waiting() && !woken.is_cancelled() && steady_clock::now() < cluster_.deadline_of(began))
     co_await client::pause_for(cluster_.deadline_of(began) - steady_clock::now(), woken);
   client::HttpTerms terms = Cluster::terms();

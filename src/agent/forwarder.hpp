@@ -48,6 +48,8 @@ class Forwarder {
   transport::Semaphore memory_{in_flight_bytes_max};
   // When a member dies, all its blocking queries need new connections. So many TLS handshakes at once would time out.
   transport::Semaphore turns_{client::HttpClient::kept_connections_max};
+  // In an outage, calls that wait for a leader hold all of `turns_`. Reads that need no leader must not wait for them.
+  transport::Semaphore leaderless_turns_{client::HttpClient::kept_connections_max};
 };
 
 }  // namespace bellwether::agent

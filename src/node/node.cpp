@@ -375,23 +375,22 @@ void Node::on_answers(const std::vector<Inquiry::Finding>& findings) {
 }
 
 // ---- the end
-void Node::depart(Departure::Way way) {
+void Node::depart(Departure::Way way, service::ForwardedWrites& forwarded) {
   if (departure_) return;
   service_.leave();
-  service_.finish_backup([this, way] {
-    if (!removed_) begin_departure(way);
+  service_.finish_backup([this, way, &forwarded] {
+    if (!removed_) begin_departure(way, forwarded);
   });
 }
 
-void Node::begin_departure(Departure::Way way) {
+void Node::begin_departure(Departure::Way way, service::ForwardedWrites& forwarded) {
   other_clusters_.stop();
   // Noted first: this process may end before it hears that the cluster has removed it. A disk that takes no writes would
   // hold up the leave itself.
   if (way == Departure::Way::leave && !engine_.replica().disk_stalled())
     write_membership(storage::Membership::leaving);
-  departure_ =
-      std::make_shared<Departure>(io_, identity_.id, engine_, service_.tails(), service_.forwarded_writes(),
-                                  [this](Departure::Result result) { on_departed(result); });
+  departure_ = std::make_shared<Departure>(io_, identity_.id, engine_, service_.tails(), forwarded,
+                                           [this](Departure::Result result) { on_departed(result); });
   departure_->begin(way);
 }
 

@@ -3,13 +3,13 @@
 agent_tokens_test.py has the secured cluster, agent_files_test.py has --config-dir, and agent_hosts_test.py has the
 failures that need a network.
 """
-import concurrent.futures
+import http.client
 import os
+import select
 import shutil
 import signal
 import socket
 import subprocess
-import threading
 import time
 import unittest
 import uuid
@@ -23,7 +23,7 @@ from full_disk_test import SmallDisk
 from harness import packets
 from harness.agent import Agent, call, get, health_of_hosts, passing_hosts, put, receive, send
 from harness.cluster import Node
-from harness.waiting import until
+from harness.waiting import DEADLINE_S, until
 
 needs_root = unittest.skipUnless(os.geteuid() == 0, "only root can mount")
 
@@ -386,33 +386,40 @@ class AgentInOutage(AgentTest):
             put(agent, "/v1/kv/a", b"frozen")
             member.signal(signal.SIGCONT)
 
-    def test_a_rolling_restart_fails_no_write(self) -> None:
+    def test_a_stopping_member_finishes_its_forwarded_writes_and_refuses_new_ones(self) -> None:
         """A member once stopped with forwarded writes in flight, and their callers got 504."""
+        def forward_write() -> http.client.HTTPConnection:
+            connection = http.client.HTTPConnection(follower.address, timeout=DEADLINE_S)
+            connection.request("PUT", "/v1/kv/a", b"1", {"Bellwether-Forwarded": "1"})
+            return connection
+
+        self.cluster.flags = ["--heartbeat", "1000"]
         members = self.cluster.start(3)
-        self.cluster.wait_until_whole(3)
+        leader = self.cluster.wait_until_whole(3)
+        follower = next(member for member in members if member is not leader)
+        leader.signal(signal.SIGSTOP)
+        write = forward_write()
+        # The follower has read the write when it responds to a later connection.
+        follower.status()
+        follower.signal(signal.SIGTERM)
+        self.assertRaises(subprocess.TimeoutExpired, follower.process.wait, 0.3)
+        self.assert_refused(503, "stopping", receive(forward_write()))
+        leader.signal(signal.SIGCONT)
+        self.assertEqual(200, receive(write).status)
+        self.assertEqual(0, follower.wait_for_exit())
+
+    def test_a_stale_read_does_not_wait_for_calls_that_need_a_leader(self) -> None:
+        """Such calls once held all turns, so that stale reads failed although a member was there."""
+        survivor, *others = self.cluster.start(3)
         agent = self.cluster.add_agent()
-        responses: list[tuple[int, bytes]] = []
-        is_over = threading.Event()
-
-        def write() -> None:
-            while not is_over.is_set():
-                response = call(agent, "PUT", "/v1/kv/a", b"1")
-                responses.append((response.status, response.body.strip()))
-
-        with concurrent.futures.ThreadPoolExecutor(8) as pool:
-            writers = [pool.submit(write) for _ in range(8)]
-            try:
-                for member in members:
-                    before = len(responses)
-                    until(lambda: len(responses) > before + 50, "the writers are busy")
-                    member.stop()
-                    member.start()
-                    self.cluster.wait_until_whole(3)
-            finally:
-                is_over.set()
-        for writer in writers:
-            writer.result()
-        self.assertEqual({(200, b"true")}, set(responses))
+        put(survivor, "/v1/kv/a", b"1")
+        for member in others:
+            member.kill()
+        crowd = [send(agent, "GET", "/v1/kv/a") for _ in range(40)]
+        for connection in crowd:
+            self.addCleanup(connection.close)
+        self.assertEqual(b"1", call(agent, "GET", "/v1/kv/a?stale&raw").body)
+        self.assertEqual([], select.select([connection.sock for connection in crowd], [], [], 0)[0])
 
     def test_another_client_cannot_change_a_hosts_services_for_long(self) -> None:
         member = self.cluster.add_node()
