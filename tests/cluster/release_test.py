@@ -11,11 +11,14 @@ import unittest
 from unittest import mock
 
 import s3_server
+from agent_case import AgentTest, local_services, services_in_catalog
 from case import ClusterTest
 from closed import ctl
 from harness import packets
+from harness.agent import get, passing_hosts
 from harness.curl import curl
 from harness.waiting import until
+from http_worker import HttpWorker
 from issuer import Issuer
 from logins_revocation_test import refusal
 from small_kafka import Connection
@@ -45,7 +48,7 @@ class SparseTarFile(tarfile.TarFile):
             target.truncate()
 
 
-class Release(ClusterTest):
+class ReleaseData:
     def unpack(self, name):
         """Returns what the release says that its data holds."""
         self.data = self.cluster.directory / "release"
@@ -63,6 +66,8 @@ class Release(ClusterTest):
             node.start(*others, *flags)
         return self.cluster.wait_until_whole(len(nodes))
 
+
+class Release(ReleaseData, ClusterTest):
     def check_messages(self, leader, expected):
         end = leader.status()["next_offset"]
         for node in self.cluster.nodes:
@@ -377,8 +382,11 @@ class Release(ClusterTest):
 
     @with_kcat
     def test_backup_of_bbc308c1_is_restored_topic_by_topic(self):
-        self.check_restore_of_topics_without_gaps("bbc308c1")
-        queue = expected_of("bbc308c1")["queue"]
+        self.check_restore_of_queue_by_topic("bbc308c1")
+
+    def check_restore_of_queue_by_topic(self, release):
+        self.check_restore_of_topics_without_gaps(release)
+        queue = expected_of(release)["queue"]
         for topic in ("failed", queue["topic"]):
             ctl("restore", self.data / "backup", "--topic", topic, "--clusterip", self.cluster.nodes[0].address)
         # This restore resumes at the oldest unfinished job, and all later ones of the 30 run again (docs/backup.md).
@@ -405,6 +413,61 @@ class Release(ClusterTest):
     def test_login_that_bbc308c1_has_revoked_stays_revoked_until_the_undo(self):
         self.check_revoked_login("bbc308c1")
 
+    # ---- the eighth release, which has jobs that wait for a retry
+
+    def check_retries(self, release):
+        """An HTTP worker has released each unfinished job once. A new leader begins their back-off again."""
+        queue = expected_of(release)["http_queue"]
+        group, topic = queue["group"], queue["topic"]
+        leader = self.cluster.wait_until_serving()
+        self.assertIn("; level 10\n", self.cluster.ctl("status").stdout.decode())
+        with Connection(leader.port) as kafka:
+            self.assertEqual(str(1000 * queue["back_off_s"]), group_configs(kafka, group)["share.retry.backoff.ms"])
+        worker, jobs = HttpWorker(leader.address, group, topic), []
+        while len(jobs) < len(queue["unfinished"]):
+            taken = worker.take(10)
+            self.assertTrue(taken, jobs)
+            self.assertEqual(200, worker.settle("accept", taken), worker.last)
+            jobs += taken
+        self.assertEqual([(offset, 2) for offset in queue["unfinished"]],
+                         sorted((job["offset"], job["attempt"]) for job in jobs))
+        # Jobs are delivered oldest first, so a finished job that ran again would precede this one.
+        self.cluster.ctl("append", "--topic", topic, "new").check_returncode()
+        self.assertEqual([("new", 1)], [(job["message"], job["attempt"]) for job in worker.take(10)])
+
+    @with_kcat
+    def test_of_133608f3_opens_whole_with_its_groups_and_its_queues(self):
+        self.check_consumer_protocol("133608f3")
+        self.check_queue("133608f3")
+        self.check_retries("133608f3")
+
+    @with_kcat
+    def test_backup_of_133608f3_is_restored_topic_by_topic(self):
+        self.check_restore_of_queue_by_topic("133608f3")
+
+    @with_kcat
+    def test_backup_of_133608f3_is_restored_whole_and_its_topics_with_gaps_one_by_one(self):
+        self.check_topics_with_gaps(self.check_restore("133608f3"))
+        self.check_queue("133608f3")
+        self.check_retries("133608f3")
+
+    @with_kcat
+    @s3_server.needs_s3_server
+    def test_bucket_of_133608f3_is_restored_whole(self):
+        self.check_bucket_restore("133608f3")
+        self.check_queue("133608f3")
+        self.check_retries("133608f3")
+
+    @s3_server.needs_s3_server
+    def test_bucket_of_133608f3_is_continued(self):
+        self.check_bucket_continues("133608f3")
+
+    def test_restored_node_of_133608f3_keeps_its_offsets_and_writes_on_in_a_reused_segment(self):
+        self.check_restored_node("133608f3")
+
+    def test_login_that_133608f3_has_revoked_stays_revoked_until_the_undo(self):
+        self.check_revoked_login("133608f3")
+
     # ---- secured clusters
 
     def test_of_0ea03a2_that_was_closed_stays_closed_and_knows_its_tokens(self):
@@ -425,6 +488,9 @@ class Release(ClusterTest):
     def test_of_bbc308c1_that_was_secured_stays_secured_and_knows_its_tokens(self):
         self.check_secured("bbc308c1")
 
+    def test_of_133608f3_that_was_secured_stays_secured_and_knows_its_tokens(self):
+        self.check_secured("133608f3")
+
     def check_secured(self, release):
         port = self.unpack(release)["closed_port"]
         (self.data / "cluster.secret").chmod(0o600)
@@ -442,3 +508,19 @@ class Release(ClusterTest):
         node.stop()
         node.start("--clusterip", node.address)
         self.assertEqual(2, node.wait_for_exit(), "it would show everything to strangers")
+
+
+class ReleasedAgent(ReleaseData, AgentTest):
+    def test_of_133608f3_keeps_its_service_and_announces_it_again(self):
+        expected = self.unpack("133608f3")
+        leader = self.start_on(expected["ports"])
+        service = expected["agent"]["service"]
+        _, _, name, *flags = expected["agent"]["flags"].split()
+        agent = self.cluster.new_agent(name)
+        (self.data / str(expected["agent"]["port"])).rename(agent.data)
+        agent.start("--clusterip", leader.address, *flags).wait_until_ready()
+        self.assertEqual([service], local_services(agent))
+        until(lambda: passing_hosts(leader, service) == [name], "the service passes")
+        self.assertEqual([service], services_in_catalog(leader, agent))
+        [entry] = get(agent, f"/v1/health/service/{service}")
+        self.assertEqual((flags[-1], 5432), (entry["Node"]["Address"], entry["Service"]["Port"]))

@@ -17,7 +17,7 @@ from small_kafka_groups import CONSUMER_HEARTBEAT, FIND_COORDINATOR, Consumer, M
 from small_kafka_transactions import Transactor
 
 # tools/test builds each release in a folder of this name. Earlier releases cannot read what this one writes.
-RELEASES_TO_GO_BACK_TO = {"a13edd5a", "bbc308c1"}
+RELEASES_TO_GO_BACK_TO = {"a13edd5a", "bbc308c1", "133608f3"}
 
 
 @with_older_release
