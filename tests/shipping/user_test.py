@@ -108,6 +108,10 @@ class Installed(UserTest):
             *flags.replace("-lbellwether", "-l:libbellwether.a").split())
         self.assert_works(self.folder / "by_pkg_config", is_shared=False)
 
+    def test_earlier_versions_are_found(self) -> None:
+        for minor in range(1, MINOR):
+            self.assertIn("Generating done", self.configure("earlier", self.found_there, f"-DFIND={MAJOR}.{minor}"))
+
     def test_a_later_version_and_an_unknown_component_are_refused(self) -> None:
         for wish, words in ((f"{MAJOR}.{MINOR + 1}", "compatible with requested version"),
                             (f"{MAJOR + 1}.0", "compatible with requested version"),

@@ -1,4 +1,4 @@
-"""The commit that cmake/version.cmake writes for --version."""
+"""The version and the commit that --version prints."""
 import pathlib
 import re
 import shutil
@@ -6,7 +6,8 @@ import subprocess
 import tempfile
 import unittest
 
-SCRIPT = pathlib.Path(__file__).resolve().parents[2] / "cmake/version.cmake"
+TOP = pathlib.Path(__file__).resolve().parents[2]
+SCRIPT = TOP / "cmake/version.cmake"
 
 
 @unittest.skipUnless(shutil.which("git"), "git is not installed")
@@ -42,6 +43,41 @@ class Version(unittest.TestCase):
     def test_sources_without_git_have_no_commit_even_inside_another_repository(self):
         (self.top / "unpacked").mkdir()
         self.assertEqual("", self.suffix(self.top / "unpacked"))
+
+
+def version_and_level(read):
+    """`read` returns the text of a source file."""
+    parts = re.findall(r"#define BELLWETHER_VERSION_\w+ (\d+)", read("include/bellwether/version.hpp"))
+    constants = dict(re.findall(r"constexpr std::uint32_t (\w+) = (\w+);", read("src/state/tables.hpp")))
+    level = "newest_level"
+    while level in constants:
+        level = constants[level]
+    return tuple(map(int, parts)), int(level)
+
+
+class VersionNumber(unittest.TestCase):
+    def setUp(self):
+        self.version, self.level = version_and_level(lambda path: (TOP / path).read_text())
+
+    def test_rises_with_the_level(self):
+        """Level 10 was released as 0.2.0, like level 9 before it, so two different archives had one name."""
+        def git(*words):
+            return subprocess.run(["git", *words], cwd=TOP, check=True, capture_output=True, text=True).stdout
+        releases = [data.parent.name for data in TOP.glob("tests/releases/*/data.tar.xz")]
+        try:
+            newest = max(releases, key=lambda name: int(git("rev-list", "--count", name, "--")))
+        except (FileNotFoundError, subprocess.CalledProcessError):
+            self.skipTest("git does not have the commits of the releases")
+        version, level = version_and_level(lambda path: git("show", f"{newest}:{path}"))
+        self.assertGreaterEqual(self.version, version)
+        if self.level > level:
+            self.assertGreater(self.version, version, f"{newest} has level {level}, so version.hpp needs a new version")
+
+    def test_is_the_one_in_the_manual(self):
+        for page, before in (("README.md", "at version "), ("docs/install.md", "bellwether-"),
+                             ("docs/upgrade.md", "bellwether-node ")):
+            named = re.findall(before + r"(\d+)\.(\d+)\.(\d+)", (TOP / page).read_text())
+            self.assertEqual({self.version}, {tuple(map(int, parts)) for parts in named}, page)
 
 
 if __name__ == "__main__":
