@@ -72,6 +72,7 @@ void LeaderFinder::waiting(const std::string& reason) {
 asio::awaitable<MemberConnection::Pointer> LeaderFinder::ask_round() {
   answered_ = false;
   is_refused_ = false;
+  has_login_failed_ = false;
   failed_.clear();
   const std::vector<std::string> candidates = members_.candidates();
   for (const std::string& address : candidates) {
@@ -187,7 +188,10 @@ std::optional<Error> LeaderFinder::impatience(const Patience& patience) const {
 void LeaderFinder::note_failure(const std::string& address, const Error& error) {
   failed_.push_back(address);
   members_.doubt(address);
-  if (!answered_) why_ = error.what;
+  // A failed login explains the wait better than another member that is down.
+  const bool is_login = error.code == std::errc::protocol_error || error.code == login_pending;
+  if (!answered_ && (is_login || !has_login_failed_)) why_ = error.what;
+  has_login_failed_ = has_login_failed_ || is_login;
 }
 
 }  // namespace bellwether::client

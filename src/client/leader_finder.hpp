@@ -74,6 +74,9 @@ class LeaderFinder {
   bool is_refused_ = false;          // some member refused the login in this round
   std::vector<std::string> failed_;  // who did not, in this round
   std::string why_;                  // no leader: the last answer or error
+
+  // A member was reached in this round, but TLS or the login failed.
+  bool has_login_failed_ = false;
 };
 
 }  // namespace bellwether::client

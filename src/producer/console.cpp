@@ -29,6 +29,10 @@ void Console::error(const std::string& line) {
   write_above_progress(journal::Priority::error, "bellwether-producer: " + line);
 }
 
+void Console::recovered(const std::string& line) {
+  write_above_progress(journal::Priority::info, "bellwether-producer: " + line);
+}
+
 void Console::progress(const std::string& line) {
   if (!shows_progress_) return;
   std::fprintf(stderr, "%s%s", erase_line, line.c_str());

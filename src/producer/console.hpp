@@ -17,6 +17,8 @@ class Console {
   void say(const std::string& line);    // unless quiet
   void warn(const std::string& line);   // unless quiet
   void error(const std::string& line);  // always
+  // Reports that an error is over, also if the console is quiet.
+  void recovered(const std::string& line);
   void progress(const std::string& line);
   bool shows_progress() const { return shows_progress_; }
 

@@ -19,6 +19,7 @@ using std::chrono::steady_clock;
 
 constexpr std::chrono::seconds grace_after_signal{3};  // longer than an election takes
 constexpr std::chrono::milliseconds progress_period{200};
+constexpr std::chrono::milliseconds stall_check_period{500};
 
 std::string range_in_words(const char* noun, std::uint64_t first, std::uint64_t count) {
   if (count == 1) return std::string(noun) + " " + std::to_string(first + 1);
@@ -45,6 +46,7 @@ ExitStatus Producer::run() {
   if (files_ != nullptr) console_.say(files_->describe_start());
   appender_->start();
   source_->start();
+  watch_for_stalls();
   io_.run();
   return status_;
 }
@@ -87,14 +89,31 @@ client::Appender::Events Producer::events() {
     console_.say("the leader is " + address);
   };
   events.on_warning = [this](const std::string& warning) { console_.warn("warning: " + warning); };
-  events.on_waiting = [this](const std::string& reason) { console_.warn("waiting: " + reason); };
+  events.on_waiting = [this](const std::string& reason) { on_waiting(reason); };
   events.on_finished = [this] { end(ExitStatus::all_acknowledged); };
   events.on_failed = [this](const client::AppendFailure& failure) { on_failed(failure); };
   return events;
 }
 
+void Producer::on_waiting(const std::string& reason) {
+  console_.warn("waiting: " + reason);
+  if (const auto line = stalls_.on_waiting(reason, steady_clock::now())) console_.error(*line);
+}
+
+void Producer::watch_for_stalls() {
+  const bool has_work =
+      appender_->unacknowledged() > 0 || (files_ != nullptr && files_->has_lines_awaiting_registration());
+  if (const auto line = stalls_.on_tick(has_work, steady_clock::now())) console_.error(*line);
+  stall_timer_.expires_after(stall_check_period);
+  stall_timer_.async_wait([this](asio::error_code error) {
+    if (!error) watch_for_stalls();
+  });
+}
+
 void Producer::on_acknowledged(const client::Acknowledgement& acknowledgement) {
-  statistics_.on_acknowledged(acknowledgement, steady_clock::now());
+  const auto now = steady_clock::now();
+  statistics_.on_acknowledged(acknowledgement, now);
+  if (const auto line = stalls_.on_acknowledged(now)) console_.recovered(*line);
   if (files_ != nullptr) return files_->on_acknowledged(acknowledgement);
   const bool one_by_one = !options_.from_stdin && options_.interval.count() > 0;
   if (!one_by_one) return;

@@ -15,6 +15,7 @@
 #include "producer/console.hpp"
 #include "producer/files/file_source.hpp"
 #include "producer/options.hpp"
+#include "producer/stall_watch.hpp"
 #include "producer/statistics.hpp"
 
 namespace bellwether::producer {
@@ -35,6 +36,8 @@ class Producer {
   void on_fate_unknown(const client::AppendFailure& failure);
   void on_acknowledged(const client::Acknowledgement& acknowledgement);
   void on_failed(const client::AppendFailure& failure);
+  void on_waiting(const std::string& reason);
+  void watch_for_stalls();
   void on_signal();
   void stop_reading();
   void wait_for_signal();
@@ -49,6 +52,8 @@ class Producer {
   asio::signal_set signals_;
   asio::steady_timer grace_;
   asio::steady_timer progress_;
+  asio::steady_timer stall_timer_{io_};
+  StallWatch stalls_;
   Console console_;
   Statistics statistics_;
   files::FileSource* files_;  // source_, if it ships files

@@ -50,7 +50,7 @@ SUBJECTS = {
     "src/node/reading": f"{TOPICS} reading proxy backup batches_in_messages kafka_fetch clock",
     "src/node/report": "metrics traces clock service watch audit isolation doctor logins_reports journal",
     "src/node/store": f"{STORE} revocation logins_revocation beliefs",
-    "src/producer": "clients files killing log_tools journal",
+    "src/producer": "clients files killing log_tools journal stalled_producer",
     "src/records": "batches_in_messages committed_reads compaction kafka kafka_clients",
     "src/replication": f"{FAILOVER} {STORE} {TOPICS} churn recover stopping levels",
     "src/server": "manual dns grpc syslog data_owner journal",

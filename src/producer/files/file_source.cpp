@@ -39,6 +39,13 @@ std::string name_of_log(const std::string& destination) {
   return destination.empty() ? "messages" : destination;
 }
 
+bool has_lines_to_ship(Shipper& shipper) {
+  const auto has_more = [](const auto& log) {
+    return std::ranges::any_of(log.second.files, [](const auto& file) { return file->has_more(); });
+  };
+  return shipper.has_unsent() || std::ranges::any_of(shipper.catalogue().logs(), has_more);
+}
+
 }  // namespace
 
 Result<std::unique_ptr<FileSource>> FileSource::open(const Options& options) {
@@ -160,7 +167,10 @@ void FileSource::drain() {
 }
 
 void FileSource::on_registered(const client::Registration& registration) {
-  tell([registration](Shipper& shipper) { shipper.on_registered(registration); });
+  tell([this, registration](Shipper& shipper) {
+    awaits_registration_ = false;
+    shipper.on_registered(registration);
+  });
 }
 
 void FileSource::on_acknowledged(const client::Acknowledgement& acknowledgement) {
@@ -210,6 +220,7 @@ void FileSource::turn(Shipper& shipper) {
   if (is_due) shipper.look(now);
   const auto looked_for = steady_clock::now() - now;
   const Result<bool> has_read = shipper.work(now);
+  has_lines_awaiting_registration_ = awaits_registration_ && has_lines_to_ship(shipper);
   if (!has_read) return fail(has_read.error().what);
   if (is_due) {
     pause_ = *has_read ? pause_min : std::min(2 * pause_, pause_max);
@@ -244,6 +255,7 @@ void FileSource::go_on(ProducerId producer) {
 }
 
 void FileSource::register_anew() {
+  awaits_registration_ = true;
   post([this] { appender_->register_anew(); });
 }
 

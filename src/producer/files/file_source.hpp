@@ -4,6 +4,7 @@
 #pragma once
 
 #include <asio/io_context.hpp>
+#include <atomic>
 #include <condition_variable>
 #include <functional>
 #include <memory>
@@ -41,6 +42,9 @@ class FileSource : public client::Source, private Outlet {
   std::string describe_doubt()
       const;  // which lines may or may not be stored; only after an error of the appender
   const std::string& state_path() const { return store_->path(); }
+  // Returns true if lines wait in the files because the cluster has not registered the producer. The appender does not
+  // know of such lines.
+  bool has_lines_awaiting_registration() const { return has_lines_awaiting_registration_; }
 
   void start() override;
   void on_room() override {}
@@ -85,6 +89,9 @@ class FileSource : public client::Source, private Outlet {
   TimePoint next_look_{};
   std::chrono::milliseconds pause_{10};
   bool is_finished_ = false;
+  bool awaits_registration_ = true;
+
+  std::atomic<bool> has_lines_awaiting_registration_ = false;
 
   std::mutex mutex_;
   std::condition_variable woken_;
