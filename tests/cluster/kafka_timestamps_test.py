@@ -2,6 +2,7 @@
 import functools
 import pathlib
 import random
+import struct
 
 from case import OLD_PROGRAMS, ClusterTest, programs, with_older_release
 from harness.cluster import Node
@@ -19,6 +20,12 @@ FUTURE_MS = 4_000_000_000_000
 @functools.cache
 def filler() -> bytes:
     return batch([bytes(1_000_000)], time_ms=1)
+
+
+def like_sarama(value: bytes, time_ms: int) -> bytes:
+    """Returns a compressed batch whose header lacks the greatest timestamp, so that no stored index has it."""
+    plain = batch([value], time_ms=time_ms)
+    return with_gzip(plain[:35] + struct.pack(">q", -1) + plain[43:])
 
 
 def bytes_read_by(node: Node) -> int:
@@ -93,6 +100,36 @@ class SearchByTimestamp(Searches):
         self.fill(node, 5)
         self.restart(node)
         self.check_searches(node, read_mib_max=24)
+
+    def produce(self, node: Node, topic: str, *batches: bytes) -> None:
+        with Connection(node.port) as kafka:
+            for records in batches:
+                response = kafka.ask(PRODUCE, 8, topics=[{"name": topic, "parts": [{"index": 0, "records": records}]}])
+                self.assertEqual(0, response["topics"][0]["parts"][0]["error"])
+
+    def search(self, node: Node, time_ms: int) -> int:
+        with Connection(node.port) as kafka:
+            topics = [{"name": "orders", "parts": [{"index": 0, "time": time_ms}]}]
+            return int(kafka.ask(LIST_OFFSETS, 7, topics=topics)["topics"][0]["parts"][0]["offset"])
+
+    def test_scans_unindexed_batches_once_and_remembers_no_skipped_batch_as_a_gap(self) -> None:
+        """Each search once read all such batches again."""
+        node = self.cluster.add_node("--quiet")
+        self.create_topics()
+        value, count = self.chance.randbytes(20_000), 200
+        self.produce(node, "orders", *(like_sarama(value, time_ms) for time_ms in range(count)))
+        self.produce(node, "junk", *[filler()] * 140)
+        self.pack(node)
+        # The read that ends the packed file goes on in a segment, whose index rules out the first of these batches.
+        self.produce(node, "orders", batch([b"m"], time_ms=500))
+        self.produce(node, "junk", *[filler()] * 5)
+        self.produce(node, "orders", batch([b"m"], time_ms=900))
+        self.restart(node)
+        self.assertEqual(count + 1, self.search(node, 900))
+        for time_ms, offset in ((900, count + 1), (500, count), (190, 190), (100, 100), (GREATEST, count + 1)):
+            before = bytes_read_by(node)
+            self.assertEqual(offset, self.search(node, time_ms))
+            self.assertLess(bytes_read_by(node) - before, count * len(value) / 2, time_ms)
 
 
 @with_older_release

@@ -6,7 +6,7 @@ bellwether_layer(kafka
     admin/admin_group_configs.cpp admin/admin_transactions.cpp admin/config_entries.cpp
     fetch/delayed_fetches.cpp fetch/fetch.cpp fetch/fetch_fairness.cpp fetch/fetch_markers.cpp fetch/fetch_plan.cpp fetch/fetch_reads.cpp
     fetch/fetch_records.cpp fetch/fetch_replicas.cpp fetch/fetch_session.cpp fetch/list_offsets.cpp fetch/quiet_partitions.cpp
-    fetch/time_search.cpp
+    fetch/scanned_times.cpp fetch/time_search.cpp
     groups/classic_group.cpp groups/commit_queue.cpp groups/coordinator.cpp groups/coordinator_runtime.cpp groups/group_admin.cpp groups/group_apis.cpp
     groups/group_metadata.cpp groups/member_ids.cpp groups/member_liveness.cpp groups/negative_offsets.cpp groups/offset_apis.cpp
     groups/partition_coverage.cpp

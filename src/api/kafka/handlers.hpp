@@ -11,13 +11,14 @@
 namespace bellwether::kafka {
 
 class AwaitedOffsets;
+class ScannedTimes;
 
 // Adds SaslHandshake and SaslAuthenticate. `keyring` is null if the cluster is not secured.
 void add_sasl_apis(ApiTable& apis, std::shared_ptr<const access::Keyring> keyring);
 void add_metadata(ApiTable& apis);
 void add_produce(ApiTable& apis);
 void add_fetch(ApiTable& apis, const asio::any_io_executor& executor);
-void add_list_offsets(ApiTable& apis);
+void add_list_offsets(ApiTable& apis, const std::shared_ptr<ScannedTimes>& scanned);
 // Adds InitProducerId, AddPartitionsToTxn, AddOffsetsToTxn and EndTxn.
 void add_transaction_apis(ApiTable& apis, const std::shared_ptr<AwaitedOffsets>& awaited);
 

@@ -4,6 +4,7 @@
 
 #include "api/kafka/api_table.hpp"
 #include "api/kafka/awaited_offsets.hpp"
+#include "api/kafka/fetch/scanned_times.hpp"
 #include "api/kafka/groups/group_apis.hpp"
 #include "api/kafka/handlers.hpp"
 #include "api/kafka/session.hpp"
@@ -37,13 +38,14 @@ Server::Server(service::Service& service, const asio::any_io_executor& executor,
   add_transaction_apis(apis, awaited_offsets);
   add_transaction_admin_apis(apis);
   add_fetch(apis, executor);
-  add_list_offsets(apis);
+  const auto scanned_times = std::make_shared<ScannedTimes>();
+  add_list_offsets(apis, scanned_times);
   add_group_apis(apis, runtime_);
   add_consumer_heartbeat(apis, runtime_);
   add_consumer_describe(apis, runtime_);
   add_offset_apis(apis, runtime_, awaited_offsets);
   add_group_admin_apis(apis, runtime_);
-  add_share_heartbeat(apis, runtime_);
+  add_share_heartbeat(apis, runtime_, scanned_times);
   add_share_fetch(apis, runtime_, executor);
   add_share_describe(apis, runtime_);
   add_share_resets(apis, runtime_);

@@ -238,7 +238,9 @@ bool PartitionReader::Read::skip_by_timestamps() {
     for (; !aimed_.empty(); aimed_.pop()) {
       Cursor& cursor = *aimed_.top().cursor;
       cursor.from = aimed_.top().index;
-      if (cursor.want->timestamps.is_set()) positions.push_back({cursor.want, &cursor.from});
+      // A search remembers that the gaps after a read's first batch have no records (KA13).
+      if (cursor.want->timestamps.is_set() && !cursor.want->has_batch)
+        positions.push_back({cursor.want, &cursor.from});
     }
     segment_skip_.emplace(map_, entries_.indexes(), bounds_, segments_, std::move(positions));
   }

@@ -19,8 +19,9 @@ void raise_offset(WantedPartition& want, Offset offset) {
 ArchiveSkip::ArchiveSkip(Folder& folder, ManifestPtr manifest, PackedUsages& usages, FileBounds& bounds,
                          BatchPicker& picker)
     : folder_(folder), manifest_(std::move(manifest)), usages_(usages), bounds_(bounds) {
+  // A read that starts over must not skip after a batch, because a search takes such a gap for empty (KA13).
   for (WantedPartition& want : picker.wants()) {
-    if (want.timestamps.is_set() && want.wants_more() &&
+    if (want.timestamps.is_set() && !want.has_batch && want.wants_more() &&
         want.offset < offset_in(manifest_->next_offsets, want.partition))
       moving_.push_back(&want);
   }

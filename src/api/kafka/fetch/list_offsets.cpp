@@ -76,8 +76,11 @@ Code code_of_search(service::ReadError fault) {
 
 class ListOffsets : public std::enable_shared_from_this<ListOffsets> {
  public:
-  ListOffsets(ContextPtr context, ListOffsetsRequest request)
-      : context_(std::move(context)), request_(std::move(request)), topics_(*context_->service().logs()) {}
+  ListOffsets(ContextPtr context, std::shared_ptr<ScannedTimes> scanned, ListOffsetsRequest request)
+      : context_(std::move(context)),
+        scanned_(std::move(scanned)),
+        request_(std::move(request)),
+        topics_(*context_->service().logs()) {}
 
   void start() {
     if (!serves_client()) return resolve(false);
@@ -119,9 +122,10 @@ class ListOffsets : public std::enable_shared_from_this<ListOffsets> {
       return context_->respond(ListOffsetsResponse{std::move(request_.topics)}, cost_);
     const auto chunk =
         std::span(queries_).subspan(first, std::min(searched_together_max, queries_.size() - first));
-    search_times(context_, chunk, [self = shared_from_this(), first](const std::vector<TimeResult>& results) {
-      self->on_results(first, results);
-    });
+    search_times(context_, scanned_, chunk,
+                 [self = shared_from_this(), first](const std::vector<TimeResult>& results) {
+                   self->on_results(first, results);
+                 });
   }
 
   Code resolve_partition(const state::Topic* topic, ListOffsetsPartition& partition) {
@@ -169,6 +173,7 @@ class ListOffsets : public std::enable_shared_from_this<ListOffsets> {
   }
 
   const ContextPtr context_;
+  const std::shared_ptr<ScannedTimes> scanned_;
   ListOffsetsRequest request_;
   service::TopicService& topics_;
   const StepName step_ = StepName::current();
@@ -181,10 +186,10 @@ class ListOffsets : public std::enable_shared_from_this<ListOffsets> {
 
 }  // namespace
 
-void add_list_offsets(ApiTable& apis) {
+void add_list_offsets(ApiTable& apis, const std::shared_ptr<ScannedTimes>& scanned) {
   apis.add<ListOffsetsRequest>({.api_key = 2, .name = "ListOffsets", .max_version = 9, .flexible_from = 6},
-                               [](const ContextPtr& context, ListOffsetsRequest request) {
-                                 std::make_shared<ListOffsets>(context, std::move(request))->start();
+                               [scanned](const ContextPtr& context, ListOffsetsRequest request) {
+                                 std::make_shared<ListOffsets>(context, scanned, std::move(request))->start();
                                });
 }
 

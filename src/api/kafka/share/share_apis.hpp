@@ -7,7 +7,10 @@
 
 namespace bellwether::kafka {
 
-void add_share_heartbeat(ApiTable& apis, const RuntimePtr& runtime);
+class ScannedTimes;
+
+void add_share_heartbeat(ApiTable& apis, const RuntimePtr& runtime,
+                         const std::shared_ptr<ScannedTimes>& scanned);
 // Adds ShareFetch and ShareAcknowledge.
 void add_share_fetch(ApiTable& apis, const RuntimePtr& runtime, const asio::any_io_executor& executor);
 // Adds ShareGroupDescribe and DescribeShareGroupOffsets.

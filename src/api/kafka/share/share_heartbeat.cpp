@@ -12,8 +12,12 @@ namespace {
 // A heartbeat may first have to wait for the log's level, for its group, and for a search by time. It then starts again.
 class ShareHeartbeat : public std::enable_shared_from_this<ShareHeartbeat> {
  public:
-  ShareHeartbeat(RuntimePtr runtime, ContextPtr context, ShareHeartbeatRequest request)
-      : runtime_(std::move(runtime)), context_(std::move(context)), request_(std::move(request)) {
+  ShareHeartbeat(RuntimePtr runtime, std::shared_ptr<ScannedTimes> scanned, ContextPtr context,
+                 ShareHeartbeatRequest request)
+      : runtime_(std::move(runtime)),
+        scanned_(std::move(scanned)),
+        context_(std::move(context)),
+        request_(std::move(request)) {
     request_.client_id = context_->client_id();
     request_.client_host = context_->client().host;
   }
@@ -127,10 +131,11 @@ class ShareHeartbeat : public std::enable_shared_from_this<ShareHeartbeat> {
       }
       self->start();
     };
-    search_times(context_, queries, std::move(done));
+    search_times(context_, scanned_, queries, std::move(done));
   }
 
   const RuntimePtr runtime_;
+  const std::shared_ptr<ScannedTimes> scanned_;
   const ContextPtr context_;
   service::TopicService& topics_ = *context_->service().logs();
   const StepName step_ = StepName::current();
@@ -140,13 +145,14 @@ class ShareHeartbeat : public std::enable_shared_from_this<ShareHeartbeat> {
 
 }  // namespace
 
-void add_share_heartbeat(ApiTable& apis, const RuntimePtr& runtime) {
+void add_share_heartbeat(ApiTable& apis, const RuntimePtr& runtime,
+                         const std::shared_ptr<ScannedTimes>& scanned) {
   apis.add<ShareHeartbeatRequest>(
       {.api_key = 76, .name = "ShareGroupHeartbeat", .min_version = 1, .max_version = 1, .flexible_from = 0},
-      [runtime](const ContextPtr& context, ShareHeartbeatRequest request) {
+      [runtime, scanned](const ContextPtr& context, ShareHeartbeatRequest request) {
         // After a change of the topics, making their table takes a step of its own (CA1).
         runtime->topics();
-        std::make_shared<ShareHeartbeat>(runtime, context, std::move(request))->start_in_next_step();
+        std::make_shared<ShareHeartbeat>(runtime, scanned, context, std::move(request))->start_in_next_step();
       });
 }
 

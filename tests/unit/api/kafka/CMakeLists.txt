@@ -3,7 +3,7 @@ bellwether_test(kafka_test
     group_metadata_test.cpp
     commit_queue_test.cpp consumer_lives_test.cpp consumer_rules_test.cpp
     fetch_replicas_test.cpp fetch_state_test.cpp frames_test.cpp produce_fetch_test.cpp session_test.cpp stale_member_test.cpp time_search_test.cpp wire_test.cpp
-    connection_note_test.cpp lapsed_sessions_test.cpp follower_reads_test.cpp sasl_test.cpp
+    connection_note_test.cpp lapsed_sessions_test.cpp follower_reads_test.cpp sasl_test.cpp scanned_times_test.cpp
   DEPENDS kafka)
 bellwether_test(share_test
   SOURCES share_lives_test.cpp share_partition_test.cpp

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <map>
 #include <random>
 
 #include "fixture.hpp"
@@ -13,27 +14,32 @@ namespace {
 
 constexpr std::int64_t greatest = -3;
 
-// One partition, of which each read returns one batch that the filter does not exclude.
+// One partition, of which each read begins at the first batch that the filter does not exclude.
 struct OnePartition : FakeLogs {
   void read(std::vector<service::ReadPosition> partitions, const service::ReadLimits&, OnRead done) override {
     ++reads;
     service::ReadResult read{.batches = {}, .partitions = {{fault, {0, next}, next}}, .damage = {}};
     const TimestampFilter& filter = partitions.at(0).timestamps;
     const auto passes = [&](const StoredBatch& batch) {
-      return is_indexed ? records::greatest_timestamp(batch.bytes.span()).value() >= filter.since_ms
-                        : batch.time_ms >= filter.unindexed_since_ms;
+      return is_indexed && batch.offset >= indexed_from
+                 ? records::greatest_timestamp(batch.bytes.span()).value() >= filter.since_ms
+                 : batch.time_ms >= filter.unindexed_since_ms;
     };
     const auto from = std::ranges::upper_bound(groups, partitions.at(0).offset, {}, &StoredBatch::next);
     const auto batch = std::find_if(from, groups.end(), passes);
     if (batch != groups.end() && fault == service::ReadError::none) {
-      read.batches = {*batch};
-      read.partitions[0].next = batch->next();
+      read.batches = {batch, batch + std::min(batches_at_once, groups.end() - batch)};
+      read.partitions[0].next = read.batches.back().next();
+      batches_read += read.batches.size();
     }
     done(std::move(read));
   }
 
   bool is_indexed = true;
+  Offset indexed_from = 0;
+  std::ptrdiff_t batches_at_once = 1;
   std::size_t reads = 0;
+  std::size_t batches_read = 0;
 };
 
 struct SearchedNode : FakeNode {
@@ -59,7 +65,7 @@ class KafkaTimeSearch : public KafkaFixture {
 
   // Returns the offset and the timestamp.
   Found search(std::int64_t time_ms, Code expected = Code::none) {
-    partition_.reads = 0;
+    partition_.reads = partition_.batches_read = 0;
     send(2, 1, on_wire(-1) + part_of_log("messages") + on_wire(time_ms));
     answer(partition_.confirmations, Done{});
     Wire io = receive();
@@ -121,6 +127,103 @@ TEST_F(KafkaTimeSearch, ALongSearchSkipsUnindexedBatchesThatAreMoreThanAnHourToo
   EXPECT_EQ(partition_.reads, limits::unindexed_reads_max + 1);
   EXPECT_EQ(search(greatest), Found(999, 1059 * minute));
   EXPECT_LT(partition_.reads, 3 * limits::unindexed_reads_max);
+}
+
+// Each search once read all batches again that no stored index had.
+TEST_F(KafkaTimeSearch, ALaterSearchSkipsWhatAnEarlierOneHasScanned) {
+  partition_.is_indexed = false;
+  for (std::int64_t time_ms = 0; time_ms < 500; ++time_ms) store({time_ms});
+  EXPECT_EQ(search(500), Found(-1, -1));
+  EXPECT_EQ(search(500), Found(-1, -1));
+  EXPECT_EQ(partition_.reads, 0U);
+  for (const std::int64_t time_ms : {400, 100, 499, 250}) {
+    EXPECT_EQ(search(time_ms), Found(time_ms, time_ms));
+    EXPECT_EQ(partition_.reads, 1U);
+  }
+  store({700});
+  EXPECT_EQ(search(600), Found(500, 700));
+  EXPECT_EQ(partition_.reads, 1U);
+}
+
+TEST_F(KafkaTimeSearch, ALaterSearchForTheMaximumGoesStraightToItWhileItExists) {
+  partition_.is_indexed = false;
+  for (std::int64_t time_ms = 0; time_ms < 500; ++time_ms) store({time_ms});
+  store({3});
+  EXPECT_EQ(search(greatest), Found(499, 499));
+  EXPECT_EQ(search(greatest), Found(499, 499));
+  EXPECT_EQ(partition_.reads, 2U);
+  partition_.groups.erase(partition_.groups.begin() + 499);
+  EXPECT_EQ(search(greatest), Found(498, 498));
+  EXPECT_EQ(search(greatest), Found(498, 498));
+  EXPECT_EQ(partition_.reads, 2U);
+}
+
+TEST_F(KafkaTimeSearch, TheGapsOfCompactionAreReadAtMostOnceMore) {
+  partition_.is_indexed = false;
+  partition_.batches_at_once = 10;
+  for (std::int64_t time_ms = 0; time_ms < 500; ++time_ms) {
+    store({time_ms});
+    partition_.next += 1;
+  }
+  EXPECT_EQ(search(500), Found(-1, -1));
+  EXPECT_EQ(search(490), Found(980, 490));
+  EXPECT_EQ(search(480), Found(960, 480));
+  EXPECT_LE(partition_.reads, 2U);
+}
+
+TEST_F(KafkaTimeSearch, ARemovedRecordAttractsOnlyOneMoreSearch) {
+  partition_.is_indexed = false;
+  for (const std::int64_t time_ms : {1, 900, 2, 3}) store({time_ms});
+  EXPECT_EQ(search(1'000), Found(-1, -1));
+  partition_.groups.erase(partition_.groups.begin() + 1);
+  EXPECT_EQ(search(800), Found(-1, -1));
+  EXPECT_EQ(search(800), Found(-1, -1));
+  EXPECT_EQ(partition_.reads, 0U);
+}
+
+TEST_F(KafkaTimeSearch, WhatALongSearchHasSkippedByAppendTimesIsNotRemembered) {
+  partition_.is_indexed = false;
+  constexpr std::int64_t tomorrow = 86'400'000;
+  for (std::int64_t at = 0; at < 50; ++at) store({at == 40 ? tomorrow : at}, 5);
+  EXPECT_EQ(search(tomorrow), Found(-1, -1));
+  EXPECT_EQ(search(tomorrow), Found(40, tomorrow));
+}
+
+TEST_F(KafkaTimeSearch, NothingIsRememberedFromAnotherEpoch) {
+  store({5});
+  EXPECT_EQ(search(9), Found(-1, -1));
+  partition_.groups.clear();
+  partition_.next = 0;
+  store({9});
+  ++partition_.epoch;
+  EXPECT_EQ(search(9), Found(0, 9));
+}
+
+TEST_F(KafkaTimeSearch, EarlierSearchesNeverChangeAResultWhileBatchesComeAndGo) {
+  std::mt19937 chance(1);
+  partition_.indexed_from = 150;
+  std::map<std::int64_t, std::int64_t> times_ms;
+  for (std::int64_t round = 0; round < 600; ++round) {
+    if (!partition_.groups.empty() && chance() % 4 == 0) {
+      const auto batch = partition_.groups.begin() + std::ssize(times_ms) % std::ssize(partition_.groups);
+      for (Offset at = batch->offset; at < batch->next(); ++at) times_ms.erase(static_cast<std::int64_t>(at));
+      partition_.groups.erase(batch);
+    } else {
+      std::vector<std::int64_t> added(1 + chance() % 3);
+      auto offset = static_cast<std::int64_t>(partition_.next);
+      for (std::int64_t& time_ms : added)
+        times_ms[offset++] = time_ms = round / 2 + static_cast<std::int64_t>(chance() % 100);
+      store(added);
+    }
+    partition_.batches_at_once = static_cast<std::ptrdiff_t>(1 + chance() % 5);
+    const auto found = [&](auto record) { return record == times_ms.end() ? Found(-1, -1) : Found(*record); };
+    const std::int64_t wanted_ms = static_cast<std::int64_t>(chance()) % (round / 2 + 120);
+    const auto first =
+        std::ranges::find_if(times_ms, [&](auto record) { return record.second >= wanted_ms; });
+    ASSERT_EQ(search(wanted_ms), found(first)) << round;
+    const auto maximum = std::ranges::max_element(times_ms, {}, [](auto record) { return record.second; });
+    ASSERT_EQ(search(greatest), found(maximum)) << round;
+  }
 }
 
 TEST_F(KafkaTimeSearch, PassesOverGapsAndReportsDamage) {
