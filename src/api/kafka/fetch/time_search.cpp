@@ -246,12 +246,12 @@ class TimeSearch : public std::enable_shared_from_this<TimeSearch> {
     const auto candidate = scanned_->first_candidate(cursor.partition, cursor.offset, cursor.wanted_ms);
     const bool has_skipped = std::exchange(cursor.offset, candidate.offset) < candidate.offset;
     cursor.is_known = candidate.known_until.has_value();
-    // A known range is usually short.
-    if (has_skipped && cursor.is_known) cursor.bytes_max = first_searched_bytes;
     // The range may be a gap that compaction has left, which only a read without a filter can tell from omitted
     // batches. So the first read of each known range has none.
     if (cursor.is_known && cursor.offset >= cursor.probed_until) {
       cursor.probed_until = *candidate.known_until;
+      // The range is usually short, but a search for the maximum may need many ranges in a row.
+      if (has_skipped || cursor.goal != TimeCursor::Goal::greatest) cursor.bytes_max = first_searched_bytes;
       cursor.filter = {};
       return;
     }

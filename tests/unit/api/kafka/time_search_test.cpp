@@ -28,7 +28,9 @@ struct OnePartition : FakeLogs {
     const auto from = std::ranges::upper_bound(groups, partitions.at(0).offset, {}, &StoredBatch::next);
     const auto batch = std::find_if(from, groups.end(), passes);
     if (batch != groups.end() && fault == service::ReadError::none) {
-      read.batches = {batch, batch + std::min(batches_at_once, groups.end() - batch)};
+      const std::size_t fitting = std::max<std::size_t>(partitions.at(0).bytes_max / batch->bytes.size(), 1);
+      read.batches = {batch, batch + std::min({batches_at_once, static_cast<std::ptrdiff_t>(fitting),
+                                               groups.end() - batch})};
       read.partitions[0].next = read.batches.back().next();
       batches_read += read.batches.size();
     }
@@ -42,8 +44,14 @@ struct OnePartition : FakeLogs {
   std::size_t batches_read = 0;
 };
 
+struct ImmediateWorkers : FakeWorkers {
+  bool takes_at_once(const Cost&) override { return true; }
+};
+
 struct SearchedNode : FakeNode {
+  service::WorkService& workers() override { return immediate; }
   service::TopicService* logs() override { return &partition; }
+  ImmediateWorkers immediate;
   OnePartition partition;
 };
 
@@ -169,6 +177,19 @@ TEST_F(KafkaTimeSearch, TheGapsOfCompactionAreReadAtMostOnceMore) {
   EXPECT_EQ(search(490), Found(980, 490));
   EXPECT_EQ(search(480), Found(960, 480));
   EXPECT_LE(partition_.reads, 2U);
+}
+
+// The second search once repeated the growing reads of the first, because each of them began at a gap.
+TEST_F(KafkaTimeSearch, TheGapsOfCompactionGetOnlySmallReads) {
+  partition_.is_indexed = false;
+  partition_.batches_at_once = 20'000;
+  for (std::int64_t time_ms = 0; time_ms < 20'000; ++time_ms) {
+    partition_.next += 1;
+    store({time_ms});
+  }
+  EXPECT_EQ(search(20'000), Found(-1, -1));
+  EXPECT_EQ(search(19'999), Found(39'999, 19'999));
+  EXPECT_LT(partition_.batches_read, 7'000U);
 }
 
 TEST_F(KafkaTimeSearch, ARemovedRecordAttractsOnlyOneMoreSearch) {
