@@ -1,27 +1,34 @@
-// The part of the catalogue that decides what an unknown file is: one that returns, a rotation, a copy or a log.
+// The part of the catalogue that gets a verdict on each unknown file, and carries it out.
 #include <algorithm>
 #include <utility>
 
+#include "base/assert.hpp"
 #include "producer/files/catalogue.hpp"
-#include "producer/files/copies.hpp"
 #include "producer/files/rotated_names.hpp"
 
 namespace bellwether::producer::files {
 namespace {
 
-constexpr std::uint64_t at_end = UINT64_MAX;
+using Kind = Verdict::Kind;
 
-std::uint32_t key_of_current(const Log& log) {
-  const auto current = std::ranges::find_if(log.files, [&](const auto& each) {
-    return log.listing.current && each->record.id == log.listing.current->info.id && !each->is_gone;
-  });
-  return current == log.files.end() ? copy_of_nothing : (*current)->record.key;
+bool any_file(const Log& log, const auto& is_it) {
+  return std::ranges::any_of(log.files, [&](const auto& each) { return !each->is_gone && is_it(*each); });
 }
 
-bool is_older_than_all_shipped(const Seen& seen, const Log& log) {
-  return std::ranges::all_of(log.files, [&](const auto& each) {
-    return each->record.is_ignored || seen.info.modified_ns < each->info.modified_ns;
+bool has_stale_file(const Log& log) {
+  return any_file(log, [](const Followed& each) { return each.is_stale; });
+}
+
+// A file that may be a log of its own is read after its own rotations, whatever their times.
+void put_before_own_log(Log& log, const Followed& rotation) {
+  const std::string& own_path = rotation.record.own_path;
+  if (own_path.empty() || is_at_own_path(rotation.record)) return;
+  const auto position = std::ranges::find(log.files, &rotation, &std::unique_ptr<Followed>::get);
+  const auto own = std::find_if(log.files.begin(), position, [&](const auto& each) {
+    return each->record.own_path == own_path && is_at_own_path(each->record) && !each->is_gone &&
+           !each->is_lost();
   });
+  std::rotate(own, position, position + 1);
 }
 
 }  // namespace
@@ -31,7 +38,7 @@ bool is_older_than_all_shipped(const Seen& seen, const Log& log) {
 bool Catalogue::resume_former_files() {
   bool has_resumed = false;
   for (const auto& [id, seen] : seen_) {
-    if (!is_known(id) && resume(*seen)) has_resumed = true;
+    if (!claims_.contains(id) && resume(*seen)) has_resumed = true;
   }
   return has_resumed;
 }
@@ -43,13 +50,13 @@ bool Catalogue::resume(const Seen& seen) {
     auto each = std::make_unique<Followed>();
     each->record = *former;
     each->record.id = seen.info.id;
-    each->is_current = former->path == former->log;
+    each->is_current = is_current_by_name(*former);
     each->info.modified_ns = seen.info.modified_ns;
     former_.erase(each->record.key);
-    Log& log = logs_[each->record.log];
+    Log& log = log_at(each->record.log);
     log.was_looked_at = true;
-    std::erase_if(log.files, [&](const auto& gone) { return gone->record.key == each->record.key; });
-    note(*each);
+    erase_files(log, [&](const Followed& gone) { return gone.record.key == each->record.key; });
+    claim(*each);
     insert_by_age(log, std::move(each));
     has_changed_ = true;
     return true;
@@ -57,37 +64,174 @@ bool Catalogue::resume(const Seen& seen) {
   return false;
 }
 
-// A new file may have the inode number and the first lines of a deleted one, but not its birth time.
-bool Catalogue::is_same_file(const FileRecord& former, const Seen& seen) {
-  if (former.born_ns != 0 && seen.info.born_ns != 0) return former.born_ns == seen.info.born_ns;
-  if (former.content.head.bytes == 0) return false;
-  const auto file = files_.open(seen.path);
-  return file && fits(**file, former.content).value_or(false);
+// ---- settling a log
+
+// A lost record gets its new file first, because the other files are compared with that. A log goes before those
+// that are named like its rotations, because their new files may be its copies.
+std::vector<Log*> Catalogue::settle(std::vector<Log*> logs) {
+  std::multimap<std::size_t, Log*> with_arrivals;
+  for (Log* log : logs) {
+    log->is_settled = !has_stale_file(*log);
+    if (!log->is_settled) continue;
+    for (const auto& each : log->files) {
+      if (each->record.is_ignored && !each->is_gone && !each->is_listed) retire(*each, Fate::missing);
+    }
+    if (!arrivals_of(*log, Scope::lost_records).empty())
+      with_arrivals.emplace(logs_above(*log, log->path).size(), log);
+  }
+  for (const auto& [depth, log] : with_arrivals) log->is_settled = continue_lost_records(*log);
+  for (Log* log : logs) {
+    if (log->is_settled) keep_positions(*log);
+  }
+  for (const auto& [depth, log] : with_arrivals) log->is_settled = log->is_settled && welcome(*log);
+  for (Log* log : logs) {
+    if (log->is_settled) conclude(*log);
+    log->is_settled = log->is_settled && !has_stale_file(*log);
+  }
+  std::erase_if(logs, [](const Log* log) { return log->is_settled; });
+  for (Log* log : std::exchange(next_round_, {})) {
+    log->is_settled = false;
+    if (std::ranges::find(logs, log) == logs.end()) logs.push_back(log);
+  }
+  return logs;
 }
 
-// ---- new files
+// The log's path may be a link to a file that another log has.
+bool Catalogue::is_alias(const Log& log) const {
+  const auto claim = log.listing.current ? claims_.find(log.listing.current->info.id) : claims_.end();
+  return claim != claims_.end() && !claim->second->record.is_ignored && claim->second->record.log != log.path;
+}
 
-void Catalogue::welcome(const std::string& path, Log& log) {
-  const std::optional<Seen>& current = log.listing.current;
-  const auto is_here = [&](const auto& each) { return current && each->record.id == current->info.id; };
-  const bool is_known_here = std::ranges::any_of(log.files, is_here);
-  // The path is a link to a file that another log has.
-  if (current && is_known(current->info.id) && !is_known_here) return log.undecided.clear();
-  const auto in_place = std::ranges::find_if(
-      log.files, [&](const auto& each) { return each->is_current && !each->is_gone && is_here(each); });
-  const Followed* unmoved = in_place == log.files.end() ? nullptr : in_place->get();
-  if (current && !is_known(current->info.id) &&
-      (log.is_named || !log.was_looked_at || !leave_to_other_log(*current))) {
-    const bool begins_at_end =
-        options_.from_end && !is_named_by({known_patterns_.begin(), known_patterns_.end()}, path);
-    add_file(path, log, *current, begins_at_end ? at_end : 0);
-  }
-  welcome_rotated(path, log, unmoved);
+// A closed file may have been deleted since its log was examined, and its inode number used again.
+bool Catalogue::is_outdated(const Followed& known, const Log& log, const Seen& seen) {
+  if (known.file || known.record.log == log.path) return false;
+  const Inode inode = compare_inodes(known.record, seen.info);
+  if (inode != Inode::same_if_content_fits) return inode == Inode::other;
+  return known.record.path != seen.path &&
+         files_.info(known.record.path).value_or(FileInfo()).id != seen.info.id;
+}
+
+// One log judges each file: the one of that name, or else the one whose name is most like it.
+bool Catalogue::belongs_to_other_log(const Log& log, const Seen& seen) {
+  if (logs_.contains(path_as_other_log(log, seen))) return true;
+  return std::ranges::any_of(logs_above(log, seen.path), [&](const Log* other) {
+    return other->path.size() > log.path.size() && other->was_looked_at && !is_alias(*other) &&
+           folder_of(other->resolved) == folder_of(seen.path) &&
+           name_of(other->resolved) == name_of(other->path);
+  });
+}
+
+std::vector<Catalogue::Arrival> Catalogue::arrivals_of(const Log& log, Scope scope) {
+  std::vector<Arrival> arrivals;
+  if (is_alias(log)) return arrivals;
+  bool has_truncated_file = false;
+  std::vector<const Followed*> originals;
   for (const auto& each : log.files) {
-    each->is_current = current && !each->is_gone && each->record.id == current->info.id;
-    if (each->is_current) note_target(log, *each);
+    if (each->is_gone || each->record.is_ignored) continue;
+    has_truncated_file = has_truncated_file || each->is_displaced;
+    if (each->changed_in == looks_ || (each->is_lost() && !each->is_in_use(now_)))
+      originals.push_back(each.get());
   }
-  put_current_last(log);
+  // A skipped file may be the copy that a lost record needs. A copy is also compared again while its original
+  // has lines to ship from it, because the log may have been truncated and have got the same header again.
+  const auto is_due = [&](const Followed& skipped) {
+    if (skipped.has_outgrown_verdict() || (scope == Scope::lost_records && has_truncated_file)) return true;
+    return std::ranges::any_of(originals, [&](const Followed* original) {
+      if (original->record.key != skipped.record.copy_of) return false;
+      if (original->is_lost()) return scope == Scope::lost_records;
+      return original->record.content.place < skipped.record.content.place;
+    });
+  };
+  const auto consider = [&](const Seen& seen, bool is_current) {
+    const auto claim = claims_.find(seen.info.id);
+    Followed* known = claim == claims_.end() ? nullptr : claim->second;
+    if (known != nullptr && is_outdated(*known, log, seen))
+      return (void)arrivals.push_back({.seen = seen, .is_current = is_current});
+    if (known != nullptr &&
+        !(known->record.is_ignored && (is_due(*known) || (is_current && scope == Scope::lost_records))))
+      return;
+    if (is_current ? seen.info.size == 0 && may_become_copy(log)
+                   : seen.info.size == 0 || belongs_to_other_log(log, seen))
+      return;
+    arrivals.push_back({.seen = seen, .is_current = is_current, .skipped = known});
+  };
+  if (log.listing.current) consider(*log.listing.current, true);
+  for (const Seen& seen : log.listing.rotated) consider(seen, false);
+  return arrivals;
+}
+
+// A log such as app.1.log may get a copy of app.log as its new file, and any log may come out of its archive.
+bool Catalogue::may_become_copy(const Log& log) {
+  return archives_.find(log.resolved) != Facts::Archive::none ||
+         (!log.is_named && log.was_looked_at && !logs_above(log, log.path).empty());
+}
+
+// Several files may begin like the log, if somebody has copied it by hand too. The longest has all that it had.
+bool Catalogue::continue_lost_records(Log& log) {
+  std::vector<Log*> related = logs_above(log, log.path);
+  related.push_back(&log);
+  const auto has_lost_record = [&] {
+    return std::ranges::any_of(related, [](const Log* each) {
+      return any_file(*each, [](const Followed& file) { return !file.record.is_ignored && file.is_lost(); });
+    });
+  };
+  if (!has_lost_record()) return true;
+  std::vector<Arrival> arrivals = arrivals_of(log, Scope::lost_records);
+  std::ranges::stable_sort(arrivals, std::greater(), [](const Arrival& each) { return each.seen.info.size; });
+  return std::ranges::all_of(
+      arrivals, [&](Arrival& each) { return !has_lost_record() || judge(log, each, Scope::lost_records); });
+}
+
+// A file without a copy that has lost only lines after its position goes on there, so that no line is repeated.
+void Catalogue::keep_positions(Log& log) {
+  for (const auto& each : log.files) {
+    if (each->is_gone || !std::exchange(each->keeps_position, false)) continue;
+    say_lost(*each, "was truncated or rewritten");
+    each->record.size = 0;
+    each->examined = {};
+    each->is_displaced = each->is_current = false;
+    each->is_stale = true;
+    claim(*each);
+  }
+}
+
+// The log's own file comes first, so that the others can be its copies. They follow from the oldest.
+bool Catalogue::welcome(Log& log) {
+  std::vector<Arrival> arrivals = arrivals_of(log, Scope::all_records);
+  std::ranges::sort(arrivals, [](const Arrival& left, const Arrival& right) {
+    return std::tuple(!left.is_current, left.seen.info.modified_ns, right.seen.path) <
+           std::tuple(!right.is_current, right.seen.info.modified_ns, left.seen.path);
+  });
+  const std::uint32_t last_old_key = last_key_;
+  if (std::ranges::all_of(arrivals, [&](Arrival& each) { return judge(log, each, Scope::all_records); }))
+    return true;
+  // A record of the log's new file would hide from the next look that the log was rotated.
+  erase_files(log, [&](const Followed& each) {
+    return each.record.key > last_old_key && (each.is_stale || each.record.is_ignored);
+  });
+  return false;
+}
+
+void Catalogue::conclude(Log& log) {
+  const bool has_writer =
+      any_file(log, [](const Followed& each) { return each.is_last() && each.record.size > 0; });
+  for (const auto& each : log.files) {
+    FileRecord& record = each->record;
+    if (each->is_displaced && !each->is_gone) {
+      retire(*each, Fate::deleted);
+      say_lost(*each, "was truncated or rewritten");
+    }
+    if (!each->is_gone && !each->is_stale) note_examined(*each, has_writer);
+    const bool was_current = each->is_current;
+    each->is_current =
+        !each->is_gone && each->is_listed && !record.is_ignored &&
+        (is_current_by_name(record) || (log.listing.current && record.id == log.listing.current->info.id));
+    // A logger that was idle in the middle of a line may still finish it after the rotation.
+    if (was_current && !each->is_current) each->unchanged_since = now_;
+    if (each->is_last()) note_target(log, *each);
+  }
+  std::ranges::stable_partition(log.files, [](const auto& each) { return !each->is_last(); });
+  std::erase_if(log.undecided, [&](const auto& each) { return each.second.judged_in != looks_; });
   log.was_looked_at = true;
 }
 
@@ -97,164 +241,244 @@ void Catalogue::note_target(const Log& log, Followed& current) {
   has_changed_ = true;
 }
 
-// A file like app.log.1 that nobody knows: is it older than all that we ship, a copy, or did the log have this file while
-// nobody looked? Only if another file has the log's name by now can it be the last.
-void Catalogue::welcome_rotated(const std::string& path, Log& log, const Followed* unmoved) {
-  std::vector<Seen> unknown;
-  for (const Seen& seen : log.listing.rotated) {
-    if (seen.info.size > 0 && !is_known(seen.info.id)) unknown.push_back(seen);
+// ---- one file
+
+// Returns false if the files have changed under the look, or if the verdict holds the log.
+bool Catalogue::judge(Log& log, Arrival& arrival, Scope scope) {
+  const Seen& seen = arrival.seen;
+  const auto claim = claims_.find(seen.info.id);
+  if (claim != claims_.end() && claim->second != arrival.skipped) {
+    // Unless the claim is outdated, the file has got its verdict under another name.
+    if (!is_outdated(*claim->second, log, seen)) return true;
+    next_round_.push_back(&logs_.at(claim->second->record.log));
+    return false;
   }
-  std::ranges::sort(unknown, [](const Seen& left, const Seen& right) {
-    return std::pair(left.info.modified_ns, right.path) < std::pair(right.info.modified_ns, left.path);
-  });
-  for (const Seen& seen : unknown) {
-    const FileId id = seen.info.id;
-    if (is_known(id)) continue;  // by its other name
-    const std::string own_path = path_as_other_log(path, log, seen);
-    if (logs_.contains(own_path)) continue;
-    // While the log stays in its place, a new file beside it is none of its rotations. Only an empty log may
-    // have been filled, copied and truncated unnoticed, and then the copy is not newer than the log.
-    const bool is_no_rotation = unmoved != nullptr && !unmoved->was_empty;
-    const bool is_newer = unmoved != nullptr && seen.info.modified_ns > unmoved->info.modified_ns;
-    const bool is_undecided = log.undecided.contains(id);
-    if (!log.was_looked_at) {
-      welcome_at_first_look(path, log, seen, own_path);
-    } else if (log.awaited.contains(id)) {
-      if (add_file(path, log, seen, 0) != nullptr) log.awaited.erase(id);
-    } else if (!is_undecided && is_link_to_rotation(path, log) && is_older_than_all_shipped(seen, log)) {
-      add_file(path, log, seen, 0, copy_of_nothing);
-    } else if (!own_path.empty() && (is_no_rotation || is_newer || is_undecided)) {
-      judge(path, log, seen, own_path);
-    } else if (is_no_rotation || is_beginning_of_log(files_, seen, log)) {
-      add_file(path, log, seen, own_path.empty() ? 0 : seen.info.size, key_of_current(log));
-    } else if (add_file(path, log, seen, 0) == nullptr) {
-      log.awaited.insert(id);
-    }
+  FileRecord listed;
+  listed.id = seen.info.id;
+  listed.born_ns = seen.info.born_ns;
+  FileInfo info;
+  Result<Candidate> candidate =
+      open_same(seen.path, listed, &info).and_then([&](std::unique_ptr<OpenFile> file) {
+        return Candidate::of(std::move(file), info);
+      });
+  Result<Facts> facts =
+      candidate ? facts_of(log, arrival, *candidate, scope) : tl::unexpected(candidate.error());
+  if (!facts) {
+    if (is_missing(facts.error()) || facts.error().code == std::errc::illegal_byte_sequence) return false;
+    if (scope == Scope::all_records) leave_unreadable(log, arrival, facts.error());
+    return true;
   }
-  // Only the files that this look has judged stay undecided.
-  std::erase_if(log.undecided, [&](const auto& each) { return each.second.judged_in != looks_; });
-}
-
-// An editor, `sed -i` or rsync puts a new file in the place of a rotation. The content then proves nothing.
-bool Catalogue::replaces_rotation(const Log& log, const Seen& seen) const {
-  const auto had_its_name = [&](const FileRecord& record) {
-    return record.path == seen.path && record.origin.empty() && record.id != seen.info.id;
-  };
-  return std::ranges::any_of(log.files, [&](const auto& each) { return had_its_name(each->record); }) ||
-         std::ranges::any_of(former_.records(), had_its_name);
-}
-
-// A log such as app.1.log may get a copy of app.log as its new file. Returns true if the file is such a copy, or
-// is still empty and may become one.
-bool Catalogue::leave_to_other_log(const Seen& seen) {
-  for (const std::string& path : Lister::paths_before_rotation(seen.path)) {
-    const auto other = logs_.find(path);
-    if (other == logs_.end() || !is_beginning_of_log(files_, seen, other->second)) continue;
-    return seen.info.size == 0 ||
-           add_file(path, other->second, seen, seen.info.size, key_of_current(other->second)) != nullptr;
+  const Verdict verdict = classify(*facts);
+  if (verdict.kind == Kind::hold_log) {
+    leave_undecided(log, seen, info);
+    return false;
   }
-  return false;
-}
-
-// At the first look, nothing tells a rotation from another log. So matching files go before the log and into
-// its partition, but a file that might be another log keeps its own name as the origin.
-void Catalogue::welcome_at_first_look(const std::string& path, Log& log, const Seen& seen,
-                                      const std::string& own_path) {
-  if (lister_.matching_path(path, seen).empty()) return (void)add_file(path, log, seen, 0, copy_of_nothing);
-  Followed* added = add_file(path, log, seen, options_.from_end ? at_end : 0);
-  if (added != nullptr && !is_link_to_rotation(path, log)) added->record.origin = own_path;
-}
-
-// Returns the matching path of a file whose name does not prove that it is a rotation, or else an empty text.
-std::string Catalogue::path_as_other_log(const std::string& path, const Log& log, const Seen& seen) {
-  if (!has_same_extension(seen.path, path) && !is_link_to_rotation(path, log)) return {};
-  return lister_.matching_path(path, seen);
-}
-
-// Two looks must agree that the file has new lines. If it is the copy of a log that was truncated during the
-// first look, the second look notices the truncation before it gets here.
-void Catalogue::judge(const std::string& path, Log& log, const Seen& seen, const std::string& own_path) {
-  const Result<Likeness> likeness = compare_with_log(files_, seen, path, log, former_);
-  if (!likeness) {
-    if (!is_missing(likeness.error())) on_problem(seen.path, "cannot be read: " + likeness.error().what);
-    return;
+  if (scope == Scope::lost_records) {
+    if (verdict.kind != Kind::continue_record) return true;
+    // A file that differs after the position continues the record only if no copy does.
+    const Match& match = facts->matches[*verdict.match];
+    if (match.had_name && match.end != Match::End::same) return true;
   }
   on_problem(seen.path, {});
-  const std::uint64_t place = likeness->known_bytes;
-  if (likeness->kind == Likeness::Kind::copy)
-    return (void)add_file(path, log, seen, place, key_of_current(log));
-  const bool is_rewritten = lister_.has_had_archive(seen.path) ||
-                            (!log.undecided.contains(seen.info.id) && replaces_rotation(log, seen));
-  if (place == 0 && is_rewritten) return (void)add_file(path, log, seen, seen.info.size, key_of_current(log));
-  Undecided& file = log.undecided[seen.info.id];
-  if (std::exchange(file.info, seen.info) != seen.info) file.unchanged_since = now_;
-  const bool seems_new =
-      likeness->kind == Likeness::Kind::new_lines || now_ - file.unchanged_since >= complete_after;
-  if (!std::exchange(file.seemed_new, seems_new) || !seems_new) return (void)(file.judged_in = looks_);
-  // The file continues one of the log's, or the link is about to move to it. Its lines keep the log's origin and partition.
-  if (place > 0 || is_link_to_rotation(path, log)) return (void)add_file(path, log, seen, place);
-  Log& own = add_log(own_path);
-  own.listing = lister_.list(own_path, own);
-  add_file(own_path, own, {own_path, seen.info}, 0);
-  welcome(own_path, own);
+  if (verdict.kind == Kind::wait) {
+    Undecided& file = leave_undecided(log, seen, info);
+    file.may_have_rotated = facts->may_have_rotated;
+    return true;
+  }
+  log.undecided.erase(seen.info.id);
+  const Result<void> done = carry_out(log, arrival, *candidate, *facts, verdict);
+  if (!done) leave_unreadable(log, arrival, done.error());
+  return true;
 }
 
-Followed* Catalogue::add_file(const std::string& path, Log& log, const Seen& seen, std::uint64_t place,
-                              std::optional<std::uint32_t> copy_of) {
-  Result<std::unique_ptr<OpenFile>> file = files_.open(seen.path);
-  if (!file) {
-    if (!is_missing(file.error())) on_problem(seen.path, "cannot be read: " + file.error().what);
-    return nullptr;
+Undecided& Catalogue::leave_undecided(Log& log, const Seen& seen, const FileInfo& info) {
+  Undecided& file = log.undecided[info.id];
+  if (file.judged_in == 0 || file.info.born_ns != info.born_ns) file = {seen.path, info, now_, now_};
+  if (std::exchange(file.info, info) != info) file.unchanged_since = now_;
+  file.path = seen.path;
+  file.is_unreadable = false;
+  file.judged_in = looks_;
+  return file;
+}
+
+// A file that cannot be read holds up no other one. It is judged later by what is true of the log now.
+void Catalogue::leave_unreadable(Log& log, const Arrival& arrival, const Error& error) {
+  on_problem(arrival.seen.path, "cannot be read: " + error.what);
+  Undecided& file = leave_undecided(log, arrival.seen, arrival.seen.info);
+  file.is_unreadable = true;
+  if (!file.may_have_rotated && !arrival.is_current)
+    file.may_have_rotated = may_have_rotated(log, arrival.seen);
+}
+
+Result<void> Catalogue::carry_out(Log& log, const Arrival& arrival, Candidate& candidate, const Facts& facts,
+                                  const Verdict& verdict) {
+  const std::uint32_t matched_key = verdict.match ? facts.matches[*verdict.match].key : copy_of_nothing;
+  if (verdict.kind == Kind::continue_record)
+    return continue_record(*find_near(log, arrival.seen, matched_key), arrival, candidate, facts, verdict);
+  if (verdict.kind == Kind::skip) {
+    // The record of a skipped file at a log's name belongs to the log of which it is a copy.
+    Log& owner = arrival.is_current ? logs_.at(find_near(log, arrival.seen, matched_key)->record.log) : log;
+    return skip(owner, arrival, candidate, facts, verdict);
   }
-  const Result<FileInfo> info = (*file)->info();
-  if (!info || info->id != seen.info.id) return nullptr;
-  auto each = std::make_unique<Followed>();
-  each->info = *info;
-  const Result<Content> content = each->data_end.search(**file, *info, 0, now_).and_then([&] {
-    return content_up_to(**file, std::min(place, each->written()));
-  });
-  if (!content) {
-    on_problem(seen.path, "cannot be read: " + content.error().what);
-    return nullptr;
-  }
-  each->record.content = *content;
-  (void)complete_head(**file, each->written(), each->record.content);
-  if (place == at_end && content->place > 0) {
+  const bool is_own_log = verdict.kind == Kind::ship_as_own_log;
+  const bool begins_at_end =
+      options_.from_end && is_new_to_patterns(log) && (arrival.is_current || !log.was_looked_at);
+  const Result<Content> content =
+      content_up_to(candidate.file(), begins_at_end ? candidate.data_bytes() : verdict.from);
+  if (!content) return tl::unexpected(content.error());
+  announce_shipping(arrival);
+  Log& owner = is_own_log ? *next_round_.emplace_back(&add_log(arrival.own_path)) : log;
+  Followed& added =
+      add_record(owner, is_own_log ? arrival.own_path : arrival.seen.path, candidate.info(), *content);
+  if (begins_at_end && content->place > 0) {
     std::byte last{};
-    const Result<std::size_t> read = (*file)->read(content->place - 1, std::span(&last, 1));
-    each->record.is_inside_line = read && *read == 1 && last != std::byte{'\n'};
+    const Result<std::size_t> read = candidate.file().read(content->place - 1, std::span(&last, 1));
+    added.record.is_inside_line = read && *read == 1 && last != std::byte{'\n'};
   }
-  each->record.key = ++last_key_;
-  each->record.log = path;
-  each->record.path = seen.path;
-  each->record.id = seen.info.id;
-  each->record.is_ignored = copy_of.has_value();
-  each->record.copy_of = copy_of.value_or(copy_of_nothing);
-  each->record.born_ns = info->born_ns;
-  each->beginning = beginning_of(**file, each->written());
-  each->unchanged_since = now_;
-  if (!copy_of) {
-    each->file = std::move(*file);
-    open_files_ += 1;
-    spare_descriptor(*each);
+  FileRecord& record = added.record;
+  // Without a birth time, only the head recognizes the file if it is closed before the next round.
+  if (record.born_ns == 0 && facts.name != Facts::Name::log) record.content.head = candidate.head();
+  if (arrival.live_log) {
+    record.origin = arrival.live_log->origin;
+    record.own_path = arrival.live_log->own_path;
+    record.is_live = true;
+    put_before_own_log(log, added);
+  } else if (!is_own_log && !is_link_to_rotation(log.path, log)) {
+    record.own_path = arrival.own_path;
+    record.is_live = facts.has_grown && !record.own_path.empty();
+    // A file that is there at the first look might be another log, so it keeps its own name as the origin.
+    if (!log.was_looked_at) record.origin = arrival.own_path;
   }
-  on_problem(seen.path, {});
-  note(*each);
-  Followed* added = each.get();
+  adopt(added, candidate, facts.name != Facts::Name::rotation);
+  return {};
+}
+
+Result<void> Catalogue::continue_record(Followed& lost, const Arrival& arrival, Candidate& candidate,
+                                        const Facts& facts, const Verdict& verdict) {
+  FileRecord& record = lost.record;
+  const Match& match = facts.matches[*verdict.match];
+  const std::uint64_t end = candidate.data_bytes();
+  // A copy may be shorter than what was read from the log. Batches in doubt are read from it all the same.
+  const std::uint64_t place = match.shared_bytes.value_or(std::min(record.content.place, end));
+  const Result<Content> content = content_up_to(candidate.file(), place);
+  if (!content) return tl::unexpected(content.error());
+  if (verdict.is_doubtful && place > 0) {
+    say_(arrival.seen.path + " begins like the file that " + record.path + " was, so its first " +
+         std::to_string(place) + " bytes are skipped as shipped");
+  }
+  const std::uint64_t size = std::max(record.size, lost.examined.place);
+  const std::uint64_t kept =
+      match.end == Match::End::differs ? record.content.place : std::max(end, record.content.place);
+  if (size > kept && !lost.is_refused) {
+    say_(record.path + " had " + std::to_string(size - kept) + " bytes after byte " + std::to_string(kept) +
+         " that are not shipped, and its successor " + arrival.seen.path +
+         " lacks some or all of them: those are lost");
+    note_loss();
+  }
+  if (arrival.skipped != nullptr) drop(*arrival.skipped);
+  unclaim(lost);
+  close(lost);
+  if (lost.is_displaced) lost.copied_in = looks_;
+  lost.is_displaced = lost.keeps_position = false;
+  lost.is_current = lost.is_current && facts.name == Facts::Name::log;
+  record.id = candidate.info().id;
+  record.born_ns = candidate.info().born_ns;
+  record.path = arrival.seen.path;
+  record.content = *content;
+  record.size = 0;
+  lost.info = candidate.info();
+  if (!match.had_name) {
+    Log& log = logs_.at(record.log);
+    const auto position = std::ranges::find(log.files, &lost, &std::unique_ptr<Followed>::get);
+    std::unique_ptr<Followed> moved = std::move(*position);
+    log.files.erase(position);
+    insert_by_age(log, std::move(moved));
+    put_before_own_log(log, lost);
+  }
+  adopt(lost, candidate, facts.name == Facts::Name::log);
+  has_changed_ = true;
+  return {};
+}
+
+Result<void> Catalogue::skip(Log& log, const Arrival& arrival, const Candidate& candidate, const Facts& facts,
+                             const Verdict& verdict) {
+  const Result<Content> content = content_up_to(candidate.file(), candidate.data_bytes());
+  if (!content) return tl::unexpected(content.error());
+  Followed* skipped = arrival.skipped;
+  if (skipped != nullptr && skipped->record.skip_reason != verdict.reason)
+    drop(*std::exchange(skipped, nullptr));
+  if (skipped == nullptr) skipped = &add_record(log, arrival.seen.path, candidate.info(), *content);
+  const FileRecord before = skipped->record;
+  skipped->record.path = arrival.seen.path;
+  skipped->record.content = *content;
+  skipped->record.is_ignored = true;
+  skipped->record.skip_reason = verdict.reason;
+  if (verdict.match) skipped->record.copy_of = facts.matches[*verdict.match].key;
+  // What looks like a copy may be a rotation that has only its header so far, and whose logger is still at work.
+  if (arrival.skipped == nullptr)
+    skipped->record.is_live = verdict.reason == SkipReason::copy && facts.may_have_rotated;
+  if (facts.name != Facts::Name::rotation)
+    skipped->record.own_path = arrival.is_current ? arrival.seen.path : arrival.own_path;
+  has_changed_ = has_changed_ || skipped->record != before;
+  if (verdict.is_doubtful) doubtful_.push_back(describe_skipped(log, *skipped, arrival.seen));
+  return {};
+}
+
+void Catalogue::announce_shipping(const Arrival& arrival) {
+  if (arrival.skipped == nullptr) return;
+  if (reports_.was_reported(arrival.seen.info.id, arrival.skipped->record.key))
+    say_(arrival.seen.path + " has new lines, and is shipped after all");
+  drop(*arrival.skipped);
+}
+
+Followed& Catalogue::add_record(Log& log, const std::string& path, const FileInfo& info,
+                                const Content& content) {
+  auto each = std::make_unique<Followed>();
+  Followed& added = *each;
+  added.record.key = ++last_key_;
+  added.record.log = log.path;
+  added.record.path = path;
+  added.record.id = info.id;
+  added.record.born_ns = info.born_ns;
+  added.record.content = content;
+  added.info = info;
+  added.is_listed = true;
+  claim(added);
   insert_by_age(log, std::move(each));
   has_changed_ = true;
   return added;
 }
 
-// A log that was copied, truncated and renamed between two looks: the copy is unknown, and older than the file that is known.
-void Catalogue::insert_by_age(Log& log, std::unique_ptr<Followed> file) {
-  const auto is_newer = [&](const auto& each) { return each->info.modified_ns > file->info.modified_ns; };
-  const auto place = std::ranges::find_if(log.files, is_newer);
-  log.files.insert(place, std::move(file));
+// A file that a logger writes to is examined in another round, so that a listing follows the examination.
+void Catalogue::adopt(Followed& each, Candidate& candidate, bool is_written_to) {
+  each.file = candidate.release();
+  open_files_ += 1;
+  each.is_listed = each.is_stale = true;
+  each.missing_since.reset();
+  each.beginning.clear();
+  each.examined = {};
+  claim(each);
+  if (!is_written_to && examine(each) && !each.is_stale && !each.is_displaced) note_examined(each, false);
+  spare_descriptor(each);
 }
 
-void Catalogue::put_current_last(Log& log) {
-  std::ranges::stable_partition(log.files, [](const auto& each) { return !each->is_current; });
+Followed* Catalogue::find_near(Log& log, const Seen& seen, std::uint32_t key) {
+  std::vector<Log*> related = logs_above(log, seen.path);
+  related.push_back(&log);
+  for (const Log* each : related) {
+    const auto found = std::ranges::find(each->files, key, [](const auto& file) { return file->record.key; });
+    if (found != each->files.end()) return found->get();
+  }
+  BELLWETHER_ASSERT(false);
+  return nullptr;
+}
+
+// An edit makes a finished file look new, so the file goes after the last older one, wherever that stands.
+void Catalogue::insert_by_age(Log& log, std::unique_ptr<Followed> file) {
+  const auto older = std::find_if(log.files.rbegin(), log.files.rend(), [&](const auto& each) {
+    return !each->record.is_ignored && !each->is_gone && each->info.modified_ns <= file->info.modified_ns;
+  });
+  log.files.insert(older.base(), std::move(file));
 }
 
 }  // namespace bellwether::producer::files

@@ -23,31 +23,42 @@ Fingerprint fingerprint_of(std::span<const std::byte> bytes) {
   return {static_cast<std::uint32_t>(bytes.size()), Checksum::of(bytes, bytes.size())};
 }
 
+Fingerprint fingerprint_of(std::string_view text) { return fingerprint_of(std::as_bytes(std::span(text))); }
+
 Result<bool> fits(const OpenFile& file, const Content& content) {
   const Result<Fingerprint> head = fingerprint_at(file, 0, content.head.bytes);
   if (!head) return tl::unexpected(head.error());
-  const Result<Fingerprint> tail =
-      fingerprint_at(file, content.place - content.tail.bytes, content.tail.bytes);
-  if (!tail) return tl::unexpected(tail.error());
-  return *head == content.head && *tail == content.tail;
+  return *head == content.head ? has_tail(file, content) : false;
 }
 
 Result<Content> content_up_to(const OpenFile& file, std::uint64_t place) {
   const auto head = fingerprint_at(file, 0, std::min<std::uint64_t>(place, head_bytes_max));
   if (!head) return tl::unexpected(head.error());
-  const auto tail_bytes = std::min<std::uint64_t>(place, tail_bytes_max);
-  const auto tail = fingerprint_at(file, place - tail_bytes, tail_bytes);
+  const auto tail = tail_at(file, place);
   if (!tail) return tl::unexpected(tail.error());
   return Content{place, *head, *tail};
 }
 
-Result<void> complete_head(const OpenFile& file, std::uint64_t end, Content& content) {
-  const auto bytes = std::min<std::uint64_t>(end, head_bytes_max);
-  if (bytes == content.head.bytes) return {};
-  const auto head = fingerprint_at(file, 0, bytes);
-  if (!head) return tl::unexpected(head.error());
-  content.head = *head;
-  return {};
+Result<bool> has_tail(const OpenFile& file, const Content& content) {
+  return fingerprint_at(file, content.place - content.tail.bytes, content.tail.bytes)
+      .map([&](const Fingerprint& tail) { return tail == content.tail; });
+}
+
+Result<std::string> beginning_of(const OpenFile& file, std::uint64_t end) {
+  std::string text(std::min<std::uint64_t>(end, head_bytes_max), '\0');
+  return file.read(0, std::as_writable_bytes(std::span(text))).map([&](std::size_t read) {
+    text.resize(read);
+    return std::move(text);
+  });
+}
+
+bool has_head(std::string_view beginning, const Fingerprint& head) {
+  return head.bytes <= beginning.size() && fingerprint_of(beginning.substr(0, head.bytes)) == head;
+}
+
+Result<Fingerprint> tail_at(const OpenFile& file, std::uint64_t place) {
+  const auto bytes = std::min<std::uint64_t>(place, tail_bytes_max);
+  return fingerprint_at(file, place - bytes, bytes);
 }
 
 }  // namespace bellwether::producer::files

@@ -7,6 +7,8 @@
 #include <cstddef>
 #include <cstdint>
 #include <span>
+#include <string>
+#include <string_view>
 
 #include "base/result.hpp"
 #include "producer/files/file_system.hpp"
@@ -23,6 +25,7 @@ constexpr std::size_t head_bytes_max = 1024;
 constexpr std::size_t tail_bytes_max = 256;
 
 Fingerprint fingerprint_of(std::span<const std::byte> bytes);
+Fingerprint fingerprint_of(std::string_view text);
 
 struct Content {
   std::uint64_t place = 0;  // what is in front of it was read
@@ -38,7 +41,14 @@ Result<bool> fits(const OpenFile& file, const Content& content);
 // The content of a file of which everything in front of `place` counts as read.
 Result<Content> content_up_to(const OpenFile& file, std::uint64_t place);
 
-// Makes the head's fingerprint cover the data up to `end`. An older release may have included trailing zeros.
-Result<void> complete_head(const OpenFile& file, std::uint64_t end, Content& content);
+// Returns true if the file has the content's tail at its position.
+Result<bool> has_tail(const OpenFile& file, const Content& content);
+
+// Returns the first bytes of a file whose data ends at `end`, as many as a head can cover.
+Result<std::string> beginning_of(const OpenFile& file, std::uint64_t end);
+bool has_head(std::string_view beginning, const Fingerprint& head);
+
+// Returns the fingerprint of the bytes that end at `place`.
+Result<Fingerprint> tail_at(const OpenFile& file, std::uint64_t place);
 
 }  // namespace bellwether::producer::files

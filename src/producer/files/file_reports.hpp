@@ -20,6 +20,8 @@ struct Skipped {
   FileId id;
   std::string path;
   std::string reason;
+  // This is the key of the file's record, if it has one. An inode number alone may be used again.
+  std::uint32_t key = 0;
 };
 
 class FileReports {
@@ -35,6 +37,10 @@ class FileReports {
   // Takes all files that are skipped at present, and reports each file once under whatever name. The report
   // waits a few seconds unless this is the last call, because a rotation may be in progress.
   void on_skipped(const std::vector<Skipped>& files, TimePoint now, bool is_last);
+  // Reports the files at once, unless they were reported before.
+  void say_skipped(const std::vector<Skipped>& files);
+  // Returns true if the file was reported as skipped.
+  bool was_reported(const FileId& id, std::uint32_t key) const;
 
  private:
   struct Notice {
@@ -45,7 +51,7 @@ class FileReports {
   Say say_;
   // The keys are paths.
   std::map<std::string, std::string> problems_;
-  std::map<FileId, Notice> skipped_;
+  std::map<std::pair<FileId, std::uint32_t>, Notice> skipped_;
 };
 
 }  // namespace bellwether::producer::files

@@ -6,18 +6,25 @@
 #include <map>
 #include <memory>
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
 #include "producer/files/data_end.hpp"
 #include "producer/files/file_system.hpp"
+#include "producer/files/identity.hpp"
+#include "producer/files/rotated_names.hpp"
 #include "producer/files/state.hpp"
 
 namespace bellwether::producer::files {
 
-// A writer may go on for a while in a file that was renamed. After so long without a new byte the file counts as complete.
-constexpr std::chrono::seconds complete_after{10};
+inline bool is_at_own_path(const FileRecord& record) {
+  return name_of(record.path) == name_of(record.own_path);
+}
+
+// Returns true if the file had the name that its logger writes to.
+inline bool is_current_by_name(const FileRecord& record) {
+  return record.path == record.log || (record.is_live && !record.is_ignored && is_at_own_path(record));
+}
 
 struct Followed {
   FileRecord record;
@@ -25,12 +32,26 @@ struct Followed {
   std::unique_ptr<OpenFile> file;
   FileInfo info;  // of the last look
   DataEnd data_end;
-  std::string beginning;  // the first bytes, while it is open
+  // The last look has found these first bytes, and this content up to the end of the data. The record gets the
+  // new head and end only once the log is settled, because the files beside the log are judged by the former one.
+  std::string beginning;
+  Content examined;
   TimePoint unchanged_since;
   std::optional<TimePoint> missing_since;
-  bool is_current = false;  // has the log's own name
-  bool was_empty = false;   // at the look before the last one
+  // The file had the name that its logger writes to when the log was last settled.
+  bool is_current = false;
+  // The last look has found the file under some name.
+  bool is_listed = false;
+  // The inode no longer has the record's content.
   bool is_displaced = false;
+  // The inode is displaced, but differs only after the position. A logger that writes the same header after a
+  // truncation causes this, and so does a power cut.
+  bool keeps_position = false;
+  // The file has changed in a way that the next look has to examine, even if its size and time are the same.
+  bool is_stale = false;
+  // These are the numbers of the last looks that have found a change, and that have moved the record to a copy.
+  std::uint64_t changed_in = 0;
+  std::uint64_t copied_in = 0;
   bool is_gone = false;     // nothing can be read from it any more
   bool is_refused = false;  // its bytes are no lines that can be shipped
   // The file is closed only for want of descriptors, and is opened for each reading.
@@ -42,13 +63,23 @@ struct Followed {
   bool is_readable() const { return file || (is_put_aside && !is_gone); }
   bool has_more() const { return is_readable() && !is_refused && written() > record.content.place; }
   // It had the log's name when the producer was stopped, and no look has found it yet.
-  bool is_looked_for() const { return missing_since && !is_gone && record.path == record.log; }
+  bool is_looked_for() const { return missing_since && !is_gone && is_current_by_name(record); }
+  // Returns true if no file with a name has the record's content.
+  bool is_lost() const { return is_displaced || !is_listed; }
+  // Returns true for the log's own file, which is read after all others.
+  bool is_last() const { return is_current && !record.is_live; }
+  // Returns true if the file is skipped, may be a log of its own, and has grown since.
+  bool has_outgrown_verdict() const { return record.is_ignored && written() > record.content.place; }
   bool is_complete(TimePoint now) const { return !is_current && now - unchanged_since >= complete_after; }
+  // Returns true if the file is open and may still give lines.
+  bool is_in_use(TimePoint now) const { return file && (has_more() || !is_complete(now)); }
 };
 
 struct Seen {
   std::string path;
   FileInfo info;
+  // If this is set, the file is a rotation of that rotated file, as worker.1.log.1 is of worker.1.log.
+  std::string rotated_from{};
 };
 
 struct Listing {
@@ -56,24 +87,29 @@ struct Listing {
   std::vector<Seen> rotated;
 };
 
-// A file beside a log that may still turn out to be a copy of it.
+// Describes a file that waits for its verdict.
 struct Undecided {
+  std::string path;
   FileInfo info;
+  TimePoint since;
   TimePoint unchanged_since;
-  // The previous look found that the file is no copy.
-  bool seemed_new = false;
+  // This is Facts::may_have_rotated of the look that first left the file undecided.
+  std::optional<bool> may_have_rotated{};
+  bool is_unreadable = false;
   // This is the number of the last look that has left the file undecided.
   std::uint64_t judged_in = 0;
 };
 
 struct Log {
+  std::string path;
   std::vector<std::unique_ptr<Followed>> files;  // from the oldest to the newest
-  std::set<FileId> awaited;                      // to be read, but not opened yet
   std::map<FileId, Undecided> undecided;
   Listing listing;
   std::string resolved;   // its path without symbolic links
   bool is_named = false;  // by the user, and not by a pattern
   bool was_looked_at = false;
+  // The last look has accounted for every file that goes before the log's current one. Until then nothing is read.
+  bool is_settled = false;
 };
 
 // The keys are the paths of the logs.

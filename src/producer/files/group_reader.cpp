@@ -53,7 +53,8 @@ Result<std::optional<Piece>> GroupReader::next(const OpenFile& file, const Reque
     const std::size_t bytes_max = std::min<std::uint64_t>(wanted, rest);
     const Result<Bytes> bytes = read(file, content.place - known, known + bytes_max);
     if (!bytes) return tl::unexpected(bytes.error());
-    const bool is_it = bytes->size() >= known && fingerprint_of(bytes->span().first(known)) == content.tail;
+    const bool is_it =
+        bytes->size() == known + bytes_max && fingerprint_of(bytes->span().first(known)) == content.tail;
     if (!is_it) return failure(std::errc::illegal_byte_sequence, "it was rewritten");
     const auto other = content.place == 0 ? other_encoding_of(bytes->text()) : std::nullopt;
     if (other)

@@ -12,8 +12,10 @@ namespace {
 
 constexpr int listings_max = 10;
 
+// An empty file beside a log gets no verdict, so its first bytes count like a new name.
 bool is_same(const Seen& left, const Seen& right) {
-  return left.path == right.path && left.info.id == right.info.id;
+  return left.path == right.path && left.info.id == right.info.id &&
+         left.info.born_ns == right.info.born_ns && (left.info.size == 0) == (right.info.size == 0);
 }
 
 bool is_same(const Listing& left, const Listing& right) {
@@ -21,16 +23,6 @@ bool is_same(const Listing& left, const Listing& right) {
   if (left.current && !is_same(*left.current, *right.current)) return false;
   return std::ranges::equal(left.rotated, right.rotated,
                             [](const Seen& one, const Seen& other) { return is_same(one, other); });
-}
-
-std::pair<std::string, std::string> split(const std::string& path) {
-  const auto slash = path.rfind('/');
-  if (slash == std::string::npos) return {".", path};
-  return {slash == 0 ? "/" : path.substr(0, slash), path.substr(slash + 1)};
-}
-
-std::string in_folder(const std::string& folder, const std::string& name) {
-  return folder == "/" ? folder + name : folder + "/" + name;
 }
 
 }  // namespace
@@ -42,20 +34,12 @@ bool is_named_by(const std::vector<std::string>& patterns, const std::string& pa
 
 bool is_link_to_rotation(const std::string& path, const Log& log) {
   return log.resolved != path &&
-         std::ranges::count(names_before_rotation(split(log.resolved).second), split(path).second) > 0;
-}
-
-std::vector<std::string> Lister::paths_before_rotation(const std::string& path) {
-  const auto [folder, name] = split(path);
-  std::vector<std::string> paths = names_before_rotation(name);
-  for (std::string& each : paths) each = in_folder(folder, each);
-  return paths;
+         std::ranges::count(names_before_rotation(name_of(log.resolved)), name_of(path)) > 0;
 }
 
 std::vector<std::string> Lister::find_new_logs(const FollowedLogs& logs) {
   std::set<std::string> found;
   left_out_.clear();
-  former_archives_ = std::exchange(archives_, {});
   for (const std::string& pattern : patterns_) {
     const bool is_literal = !has_wildcard(pattern);
     const std::vector<std::string> paths = files_.matches(pattern);
@@ -100,20 +84,34 @@ std::vector<Skipped> Lister::unlisted(const FollowedLogs& logs) {
 }
 
 // Names change while they are read, so what they say counts when a second look at them finds the same.
-void Lister::list_all(FollowedLogs& logs) {
-  for (int listings = 0; listings < listings_max; ++listings) {
+void Lister::list(const std::vector<Log*>& logs) {
+  for (int listings = 0; listings < listings_max && !logs.empty(); ++listings) {
     bool has_changed = false;
     rotated_names_.clear();
-    for (auto& [path, log] : logs) {
-      Listing now = list(path, log);
-      has_changed = has_changed || !is_same(now, log.listing);
-      log.listing = std::move(now);
+    for (Log* log : logs) {
+      Listing now = listing_of(*log);
+      has_changed = has_changed || !is_same(now, log->listing);
+      log->listing = std::move(now);
     }
     if (!has_changed) return;
   }
 }
 
-Listing Lister::list(const std::string& path, Log& log) {
+std::vector<Log*> Lister::list_again(const std::vector<Log*>& logs) {
+  std::vector<Log*> changed;
+  rotated_names_.clear();
+  for (Log* log : logs) {
+    Listing now = listing_of(*log);
+    if (is_same(now, log->listing)) continue;
+    log->listing = std::move(now);
+    changed.push_back(log);
+  }
+  list(changed);
+  return changed;
+}
+
+Listing Lister::listing_of(Log& log) {
+  const std::string& path = log.path;
   Listing listing;
   const Result<FileInfo> current = files_.info(path);
   if (current && current->not_a_file.empty()) listing.current = Seen{path, *current};
@@ -126,13 +124,13 @@ Listing Lister::list(const std::string& path, Log& log) {
   const bool is_same_file =
       listing.current && log.listing.current && is_same(*listing.current, *log.listing.current);
   if (log.resolved.empty() || (listing.current && !is_same_file)) log.resolved = files_.resolved(path);
-  listing.rotated = rotations_of(log.resolved);
+  listing.rotated = rotations_of(log.resolved, log);
   // Matching files beside a link are no logs of their own, so the link's log has to list them.
   if (log.resolved != path) {
     std::set<FileId> listed;
     if (listing.current) listed.insert(listing.current->info.id);
     for (const Seen& seen : listing.rotated) listed.insert(seen.info.id);
-    for (Seen& seen : rotations_of(path)) {
+    for (Seen& seen : rotations_of(path, log)) {
       if (!listed.contains(seen.info.id) && is_named_by(patterns_, seen.path))
         listing.rotated.push_back(std::move(seen));
     }
@@ -143,50 +141,61 @@ Listing Lister::list(const std::string& path, Log& log) {
   return listing;
 }
 
-std::vector<Seen> Lister::rotations_of(const std::string& path) {
+// A rotated file that a pattern matches may be a log, so its own rotations are listed too.
+std::vector<Seen> Lister::rotations_of(const std::string& path, const Log& log) {
   std::vector<Seen> found;
-  const auto [folder, name] = split(path);
-  const auto& rotated = rotated_names_in(folder);
-  for (auto [other, end] = rotated.equal_range(name); other != end; ++other) {
-    const std::string other_path = in_folder(folder, other->second);
+  const std::string folder = folder_of(path);
+  const auto is_matched = [&](const std::string& name) {
+    return is_named_by(patterns_, in_folder(folder, name)) ||
+           is_named_by(patterns_, in_folder(folder_of(log.path), name));
+  };
+  for (auto [other, end] = rotated_names_in(folder).equal_range(name_of(path)); other != end; ++other) {
+    const auto& [name, rotated_from] = other->second;
+    if (!rotated_from.empty() && !is_matched(rotated_from)) continue;
+    const std::string other_path = in_folder(folder, name);
     const Result<FileInfo> info = files_.info(other_path);
-    if (info && info->not_a_file.empty()) found.push_back({other_path, *info});
+    if (info && info->not_a_file.empty())
+      found.push_back({other_path, *info, rotated_from.empty() ? "" : in_folder(folder, rotated_from)});
   }
   return found;
 }
 
-// Only the inode is compared, because the device may have another number after a restart of the machine.
 void Lister::list_former_target(const FileRecord& record, const Log& log, Listing& listing) {
   if (record.target.empty()) return;
   const auto is_it = [&](const Seen& seen) { return seen.info.id == record.id; };
   if (listing.current && (is_it(*listing.current) || record.target == log.resolved)) return;
   if (std::ranges::any_of(listing.rotated, is_it)) return;
   const Result<FileInfo> info = files_.info(record.target);
-  if (info && info->not_a_file.empty() && info->id.inode == record.id.inode)
+  if (info && info->not_a_file.empty() && compare_inodes(record, *info) != Inode::other)
     listing.rotated.push_back({record.target, *info});
 }
 
-const std::multimap<std::string, std::string>& Lister::rotated_names_in(const std::string& folder) {
+const Lister::RotatedNames& Lister::rotated_names_in(const std::string& folder) {
   const auto [place, is_new] = rotated_names_.try_emplace(folder);
   if (!is_new) return place->second;
+  std::set<std::string> archives;
   for (const std::string& name : files_.names_in(folder)) {
     if (is_compressed(name)) {
-      archives_.insert(in_folder(folder, name.substr(0, name.rfind('.'))));
+      archives.insert(in_folder(folder, name.substr(0, name.rfind('.'))));
       continue;
     }
-    for (std::string& log : names_before_rotation(name)) place->second.emplace(std::move(log), name);
+    const std::vector<std::string> logs = names_before_rotation(name);
+    for (const std::string& log : logs) {
+      place->second.emplace(log, RotatedName{name, {}});
+      for (std::string& above : names_before_rotation(log)) {
+        if (has_same_extension(log, above) && std::ranges::find(logs, above) == logs.end())
+          place->second.emplace(std::move(above), RotatedName{name, log});
+      }
+    }
   }
+  archives_.on_listed(folder, std::move(archives));
   return place->second;
-}
-
-bool Lister::has_had_archive(const std::string& path) const {
-  return archives_.contains(path) || former_archives_.contains(path);
 }
 
 // Rotated files are listed under their resolved paths, whereas a pattern may lead through a link to a folder.
 std::string Lister::matching_path(const std::string& path, const Seen& seen) {
   if (is_named_by(patterns_, seen.path)) return seen.path;
-  const std::string beside = in_folder(split(path).first, split(seen.path).second);
+  const std::string beside = in_folder(folder_of(path), name_of(seen.path));
   if (beside == seen.path || !is_named_by(patterns_, beside)) return {};
   const Result<FileInfo> info = files_.info(beside);
   return info && info->id == seen.info.id ? beside : std::string();

@@ -49,6 +49,28 @@ bool has_same_extension(std::string_view path, std::string_view other) {
   return std::filesystem::path(path).extension() == std::filesystem::path(other).extension();
 }
 
+bool is_dated(std::string_view name, std::string_view log) {
+  return count_digits(name) - count_digits(log) >= digits_of_a_date;
+}
+
+std::string folder_of(std::string_view path) {
+  const auto slash = path.rfind('/');
+  if (slash == std::string_view::npos) return ".";
+  return std::string(path.substr(0, std::max<std::size_t>(slash, 1)));
+}
+
+std::string name_of(std::string_view path) { return std::string(path.substr(path.rfind('/') + 1)); }
+
+std::string in_folder(const std::string& folder, const std::string& name) {
+  return folder == "/" ? folder + name : folder + "/" + name;
+}
+
+std::vector<std::string> paths_before_rotation(const std::string& path) {
+  std::vector<std::string> paths = names_before_rotation(name_of(path));
+  for (std::string& each : paths) each = in_folder(folder_of(path), each);
+  return paths;
+}
+
 bool is_compressed(std::string_view name) {
   constexpr std::array endings = {".gz", ".xz", ".bz2", ".zst", ".lz4", ".zip", ".Z"};
   return std::ranges::any_of(endings, [&](const char* each) { return name.ends_with(each); });

@@ -15,6 +15,15 @@ std::vector<std::string> names_before_rotation(std::string_view name);
 // Returns true for app-20261221.log and app.log. Such a name may also be that of another log.
 bool has_same_extension(std::string_view path, std::string_view other);
 
+// Returns true if the name has at least as many more digits than that of its log as a date has.
+bool is_dated(std::string_view name, std::string_view log);
+
+std::string folder_of(std::string_view path);
+std::string name_of(std::string_view path);
+std::string in_folder(const std::string& folder, const std::string& name);
+// Returns the logs of which a file at this path may be a rotation.
+std::vector<std::string> paths_before_rotation(const std::string& path);
+
 bool is_compressed(std::string_view name);  // app.log.2.gz
 bool has_wildcard(std::string_view pattern);
 

@@ -145,6 +145,8 @@ Result<bool> Shipper::settle_registration() {
     // The number of a batch that is lost must not be given to another one: if a packet of the former process still comes
     // before it, the cluster takes the new batch for a retry. So the rest goes out under a new producer. A former packet
     // that arrives even later than this doubles lines; its connection was closed when the process ended.
+    // The state must not name the former producer meanwhile, because the remaining batches no longer follow its last one.
+    producer_ = no_producer;
     registration_.reset();
     outlet_.register_anew();
     return false;
@@ -210,10 +212,10 @@ Shipper::Found Shipper::read_groups_again() {
 Shipper::Found Shipper::read_again(Group& group, Followed* file) {
   GroupRecord& record = group.record;
   const bool is_gone = file == nullptr || file->is_gone;
-  if (!is_gone && !catalogue_.reopen(*file)) return Found::not_yet;
+  if (!is_gone && (file->is_displaced || !catalogue_.reopen(*file))) return Found::not_yet;
   const bool may_come_back = is_gone && catalogue_.rewind_missing(record.file, record.from);
   const auto say_lost = [&](std::uint64_t from) {
-    say_("what " + (file == nullptr ? std::string("a file") : file->record.log) + " had from byte " +
+    say_("what " + (file == nullptr ? std::string("a file") : file->record.path) + " had from byte " +
          std::to_string(from) + " to " + std::to_string(record.to) +
          " was not stored, and is gone from the file: it is lost" +
          (may_come_back ? ", unless the file returns" : ""));
@@ -231,6 +233,7 @@ Shipper::Found Shipper::read_again(Group& group, Followed* file) {
     group.messages = std::move(**messages);
     return Found::all;
   }
+  if (!catalogue_.is_as_examined(*file)) return Found::not_yet;
   // A copy that was finished before the log was truncated lacks the last lines.
   GroupReader::Request request;
   request.content.place = record.from;
@@ -239,6 +242,7 @@ Shipper::Found Shipper::read_again(Group& group, Followed* file) {
   request.size = std::min(file->written(), record.to);
   if (request.size <= record.from) return say_lost(record.from);
   auto rest = reader_.next(*file->file, request);
+  if (!catalogue_.is_as_examined(*file)) return Found::not_yet;
   if (!rest || !*rest || (*rest)->lines == 0) return say_lost(record.from);
   say_lost((*rest)->content.place);
   group.messages = std::move((*rest)->messages);
@@ -292,6 +296,10 @@ bool Shipper::read_files(TimePoint now) {
 
 // A newer file of a log has its turn when the older ones are read to their ends.
 bool Shipper::read_from(Log& log, TimePoint now) {
+  if (!log.is_settled) {
+    is_held_up_ = true;
+    return false;
+  }
   bool misses_older_file = false;
   for (const auto& each : log.files) {
     misses_older_file = misses_older_file || each->is_looked_for();
@@ -303,6 +311,10 @@ bool Shipper::read_from(Log& log, TimePoint now) {
     const bool has_taken = take_piece(*each, now);
     catalogue_.spare_descriptor(*each);
     if (has_taken) return true;
+    if (each->is_stale) {
+      is_held_up_ = true;
+      return false;
+    }
     // The last line of a rotated file is sent without its newline as soon as the file is complete.
     if (!each->is_current && !each->is_refused && !each->is_complete(now)) is_held_up_ = true;
   }
@@ -321,7 +333,7 @@ bool Shipper::take_piece(Followed& each, TimePoint now) {
   if (options_.machine) request.origin = printable(*options_.machine + " " + path) + ": ";
   Result<std::optional<Piece>> read = reader_.next(*each.file, request);
   if (!read) return on_unreadable(each, read.error()), false;
-  if (!*read) return false;
+  if (!*read || !catalogue_.is_as_examined(each)) return false;
   Piece& piece = **read;
   if (piece.begins_long_line) {
     catalogue_.note_loss();
@@ -348,7 +360,7 @@ bool Shipper::take_piece(Followed& each, TimePoint now) {
 
 void Shipper::on_unreadable(Followed& each, const Error& error) {
   if (error.code == std::errc::illegal_byte_sequence) {
-    each.info = {};  // the next look examines it
+    each.is_stale = true;
     return;
   }
   each.is_refused = error.code == std::errc::not_supported;

@@ -1,5 +1,6 @@
 #include "producer/files/state.hpp"
 
+#include <algorithm>
 #include <array>
 #include <charconv>
 #include <cstdio>
@@ -13,6 +14,9 @@ namespace {
 constexpr std::string_view first_words = "bellwether-producer state ";
 constexpr std::string_view first_line = "bellwether-producer state 1";
 constexpr std::string_view first_line_with_updates = "bellwether-producer state 2";
+
+// These are in the order of SkipReason.
+constexpr std::array<std::string_view, 5> skip_reasons = {"unknown", "older", "copy", "replacement", "stray"};
 
 std::string hexadecimal(std::uint64_t number) {
   std::array<char, 17> text{};
@@ -69,7 +73,13 @@ std::string text_of(const FileRecord& file, const std::string& prefix) {
   text += "\n" + prefix + "log " + escaped(file.log) + "\n" + prefix + "path " + escaped(file.path) + "\n";
   if (!file.target.empty()) text += prefix + "#target " + escaped(file.target) + "\n";
   if (!file.origin.empty()) text += prefix + "#named " + escaped(file.origin) + "\n";
+  if (file.own_path != file.origin) text += prefix + "#own " + escaped(file.own_path) + "\n";
   if (file.born_ns != 0) text += prefix + words({{"#born", file.born_ns}}) + "\n";
+  if (file.size != 0) text += prefix + words({{"#size", file.size}}) + " " + text_of(file.end) + "\n";
+  if (file.is_live) text += prefix + "#live\n";
+  if (file.skip_reason != SkipReason::unknown)
+    text += prefix + "#skipped " + std::string(skip_reasons.at(static_cast<std::size_t>(file.skip_reason))) +
+            "\n";
   return text;
 }
 
@@ -167,6 +177,15 @@ bool read_producer(Line line, State& state) {
   return line.fits() && state.next > 0;
 }
 
+void read_size(Line line, FileRecord& file) {
+  std::uint64_t size = 0;
+  Fingerprint end;
+  if (!line.number(size).fingerprint(end).fits() || end.bytes > std::min<std::uint64_t>(size, tail_bytes_max))
+    return;
+  file.size = size;
+  file.end = end;
+}
+
 bool read_line_of_file(std::string_view text, std::vector<FileRecord>& files) {
   Line line(text);
   const std::string_view kind = line.word();
@@ -175,8 +194,14 @@ bool read_line_of_file(std::string_view text, std::vector<FileRecord>& files) {
   if (kind == "log") return files.back().log = unescaped(line.rest()), true;
   if (kind == "path") return files.back().path = unescaped(line.rest()), true;
   if (kind == "#target") files.back().target = unescaped(line.rest());
-  if (kind == "#named") files.back().origin = unescaped(line.rest());
+  if (kind == "#named") files.back().own_path = files.back().origin = unescaped(line.rest());
+  if (kind == "#own") files.back().own_path = unescaped(line.rest());
   if (kind == "#born") line.number(files.back().born_ns);
+  if (kind == "#size") read_size(line, files.back());
+  if (kind == "#live") files.back().is_live = true;
+  if (const auto reason = std::ranges::find(skip_reasons, line.rest());
+      kind == "#skipped" && reason != skip_reasons.end())
+    files.back().skip_reason = static_cast<SkipReason>(reason - skip_reasons.begin());
   return kind.starts_with('#');
 }
 
@@ -188,6 +213,7 @@ bool read_line(std::string_view text, State& state) {
   if (kind == "#origin") read_note(line, state, &GroupRecord::origin);
   if (kind == "#key") read_note(line, state, &GroupRecord::message_key);
   if (kind == "#partition") read_partition(line, state);
+  if (kind == "#archive") state.archives.insert(unescaped(line.rest()));
   if (kind == "group") return read_group(line, state);
   if (kind == "producer") return read_producer(line, state);
   if (kind == "destination") return state.destination = line.rest(), true;
@@ -202,6 +228,7 @@ bool read_line(std::string_view text, StateUpdate& update) {
   if (kind == "drop-file") return line.number(update.dropped_files.emplace_back()).fits();
   if (kind == "drop-former") return line.number(update.dropped_former.emplace_back()).fits();
   if (kind == "drop-partition") return update.dropped_partitions.push_back(unescaped(line.rest())), true;
+  if (kind == "#drop-archive") return update.dropped_archives.push_back(unescaped(line.rest())), true;
   if (kind != "order") return read_line(text, update.changed);
   while (line.has_more()) line.number(update.order.emplace_back());
   return line.fits();
@@ -218,17 +245,13 @@ tl::unexpected<Error> unreadable(std::string what) {
   return failure(std::errc::invalid_argument, std::move(what));
 }
 
-Fingerprint fingerprint_of_text(std::string_view text) {
-  return fingerprint_of(std::as_bytes(std::span(text)));
-}
-
 // Removes the first update from the text, and returns its lines. Returns nullopt if the update is not intact.
 std::optional<std::string_view> take_update(std::string_view& text) {
   std::string_view rest = text;
   Fingerprint wanted;
   if (!Line(take_line(rest).value_or("")).name("update").fingerprint(wanted).fits()) return std::nullopt;
   const std::string_view lines = rest.substr(0, wanted.bytes);
-  if (fingerprint_of_text(lines) != wanted) return std::nullopt;
+  if (fingerprint_of(lines) != wanted) return std::nullopt;
   text = rest.substr(lines.size());
   return lines;
 }
@@ -274,6 +297,8 @@ Result<State> with_updates(State state, std::string_view text) {
     state.groups = update.changed.groups;
     for (const std::string& log : update.dropped_partitions) state.partitions.erase(log);
     for (const auto& [log, partition] : update.changed.partitions) state.partitions[log] = partition;
+    for (const std::string& path : update.dropped_archives) state.archives.erase(path);
+    state.archives.merge(update.changed.archives);
     files.apply(update.changed.files, update.dropped_files);
     former.apply(update.changed.former, update.dropped_former);
     for (const std::uint32_t key : update.order) files.move_to_end(key);
@@ -296,6 +321,7 @@ std::string lines_of(const State& state) {
   for (const auto& [log, partition] : state.partitions) text += note_line("#partition", partition, log);
   for (const FileRecord& file : state.files) text += text_of(file, "");
   for (const FileRecord& file : state.former) text += text_of(file, "#former ");
+  for (const std::string& path : state.archives) text += "#archive " + escaped(path) + "\n";
   for (const GroupRecord& group : state.groups) text += text_of(group);
   return text;
 }
@@ -320,12 +346,13 @@ std::string to_text(const StateUpdate& update) {
   for (const std::uint32_t key : update.dropped_files) text += words({{"drop-file", key}}) + "\n";
   for (const std::uint32_t key : update.dropped_former) text += words({{"drop-former", key}}) + "\n";
   for (const std::string& log : update.dropped_partitions) text += "drop-partition " + escaped(log) + "\n";
+  for (const std::string& path : update.dropped_archives) text += "#drop-archive " + escaped(path) + "\n";
   if (!update.order.empty()) {
     text += "order";
     for (const std::uint32_t key : update.order) text.append(" ").append(std::to_string(key));
     text += "\n";
   }
-  return "update " + text_of(fingerprint_of_text(text)) + "\n" + text;
+  return "update " + text_of(fingerprint_of(text)) + "\n" + text;
 }
 
 Result<State> parse_state(std::string_view text) {

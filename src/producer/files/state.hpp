@@ -9,6 +9,7 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -22,6 +23,17 @@ namespace bellwether::producer::files {
 
 constexpr std::uint32_t copy_of_nothing = 0;
 
+enum class SkipReason {
+  // An earlier release has skipped the file.
+  unknown,
+  older,
+  copy,
+  // The file has taken the name of a finished rotation or of an archive.
+  replacement,
+  // The file is named like a rotation, but the log was not rotated.
+  stray,
+};
+
 // A file that is followed, by whatever name it has now.
 struct FileRecord {
   std::uint32_t key = 0;  // by which batches name it
@@ -31,14 +43,26 @@ struct FileRecord {
   std::string target;
   // If this is set, --with-origin names it in place of the log.
   std::string origin;
+  // The file was found under this matching name, which may be that of a log of its own.
+  std::string own_path;
   FileId id;
   std::uint64_t born_ns = 0;
   Content content;
+  // The file's data ended here at the last look, with these bytes. The state of an earlier release has neither.
+  std::uint64_t size = 0;
+  Fingerprint end;
+  // The file has grown under its own path, so it is a log and no finished rotation.
+  // An ignored file with this mark is judged again when it grows, whatever its name.
+  bool is_live = false;
   bool is_inside_line = false;  // the place is in the middle of a line that is left out
   // It is not read, and noted only so that it is not taken for a new file: it is older than the first start, or a copy.
   // If it might be a log of its own, its position is the size at which it was judged. Otherwise that is 0.
   bool is_ignored = false;
   std::uint32_t copy_of = 0;  // the key of the file that it begins like; 0: none
+  SkipReason skip_reason = SkipReason::unknown;
+
+  // Returns the content that was seen, whether it is shipped or not.
+  Content seen() const { return size >= content.place ? Content{size, content.head, end} : content; }
   friend bool operator==(const FileRecord&, const FileRecord&) = default;
 };
 
@@ -70,15 +94,18 @@ struct State {
   std::map<std::string, std::uint32_t> partitions{};
   // These files have disappeared, in this order.
   std::vector<FileRecord> former{};
+  // These are the compressed files beside the logs, without their last extensions.
+  std::set<std::string> archives{};
   friend bool operator==(const State&, const State&) = default;
 };
 
 struct StateUpdate {
-  // The producer and the batches replace the earlier ones. Files and partitions are added or replaced.
+  // The producer and the batches replace the earlier ones. Files, partitions and archives are added or replaced.
   State changed;
   std::vector<std::uint32_t> dropped_files;
   std::vector<std::uint32_t> dropped_former;
   std::vector<std::string> dropped_partitions;
+  std::vector<std::string> dropped_archives{};
   // The files with these keys move to the end, in this order.
   std::vector<std::uint32_t> order;
 };

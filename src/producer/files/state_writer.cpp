@@ -52,6 +52,13 @@ StateUpdate StateWriter::take_changes(const State& progress) {
     found != partitions_.end() ? (void)update.changed.partitions.insert(*found)
                                : update.dropped_partitions.push_back(log);
   }
+  for (const std::string& path : catalogue_.archives().take_changes()) {
+    if (catalogue_.archives().is_saved(path)) {
+      update.changed.archives.insert(path);
+    } else {
+      update.dropped_archives.push_back(path);
+    }
+  }
   return update;
 }
 

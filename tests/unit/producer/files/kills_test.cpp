@@ -1,169 +1,312 @@
-// Writers, rotations, packets and kills in any order, from a seed: each line is stored once and in order.
+// Seeded histories of loggers, rotations, edits, packets and kills. The files change between any two calls of the
+// shipper. The invariant: each line is stored once and in order, or it was destroyed or skipped in time for the
+// shipper to know, and the shipper has named its file.
 #include <gtest/gtest.h>
 
 #include <algorithm>
-#include <random>
+#include <unordered_map>
 
+#include "logger.hpp"
 #include "shipping.hpp"
 
 namespace bellwether::producer::files::kills_test {
 namespace {
 
-const std::string app = "/log/app.log";
-const std::string web = "/log/web.log";
+using std::chrono::milliseconds;
+using Style = Logger::Style;
+using Names = Logger::Names;
+using Fate = Generation::Line::Fate;
 
-class Story {
+class History {
  public:
-  explicit Story(std::uint64_t seed) : random_(seed) {
-    shipping_.options.files.patterns = {app, "/log/w*.log"};
-    // Lines that are gone from every file cannot be sent again. What follows them goes out under a new producer, and must not
-    // meet packets of the former one.
-    shipping_.packets_outlive_a_start = seed % 2 == 0;
-    shipping_.options.has_name = seed % 3 == 0;
-    // Idle files make the state so large that it gets updates appended.
-    for (int idle = 0; idle < 30 && seed % 7 < 3; ++idle)
-      shipping_.files.create("/log/w" + std::to_string(idle) + ".log");
-    // With these names, only the content tells a copy from another log.
-    keeps_extension_ = seed % 11 < 4;
-    if (seed % 5 < 2) {
-      shipping_.options.files.open_files_max = seed % 5;
-      shipping_.files.descriptors_left = seed % 5 + 2;
-    }
+  explicit History(std::uint64_t seed) : world_{shipping_.files, std::mt19937_64(seed)} {
+    set_up_shipper();
+    add_loggers();
+    make_old_files();
+    shipping_.files.on_access = [this, kill = shipping_.files.on_access] {
+      kill();
+      if (interruptions_left_ == 0 || !world_.one_in(calls_per_interruption_)) return;
+      interruptions_left_ -= 1;
+      world_.tell("  within the shipper's turn:");
+      for (int changes = world_.pick(4); changes >= 0; --changes) change_files();
+    };
   }
 
   void run(int steps) {
-    shipping_.files.create(web);
-    shipping_.step();  // what is rotated away before the first start is not shipped
     for (int step = 0; step < steps && !shipping_.error; ++step) one_step();
-    end_lines();
-    shipping_.settle();
+    for (Logger& logger : loggers_) logger.finish(), logger.end_line();
+    shipping_.calls_until_kill.reset();
+    shipping_.is_disk_full = false;
+    for (int idle = 0, turns = 0; idle < 6 && !shipping_.error; ++turns) {
+      ASSERT_LT(turns, 200) << "the shipper does not finish\n" << report();
+      turn(milliseconds(3000), 0);
+      idle = shipping_.shipper().has_shipped_all() ? idle + 1 : 0;
+      exchange_packets();
+    }
   }
 
   void check() {
-    ASSERT_FALSE(shipping_.error) << shipping_.error->what;
-    for (const std::string& path : {app, web}) {
-      std::vector<std::string> stored;
-      for (std::string line : shipping_.log) {
-        const std::string origin = " " + path + ": ";
-        if (const auto at = line.find(origin); at != std::string::npos) line.erase(0, at + origin.size());
-        if (line.starts_with(path)) stored.push_back(line);
-      }
-      std::vector<std::string> written;
-      for (const std::string& line : written_[path]) {
-        const bool is_lost = may_be_lost_.contains(line) && std::ranges::find(stored, line) == stored.end();
-        if (!is_lost) written.push_back(line);
-      }
-      const auto [one, other] = std::ranges::mismatch(stored, written);
-      ASSERT_TRUE(one == stored.end() && other == written.end())
-          << "stored " << stored.size() << " of " << written.size()
-          << " lines; stored: " << (one == stored.end() ? "no more" : *one)
-          << "; written: " << (other == written.end() ? "no more" : *other) << "\n"
-          << told_ << shipping_.state;
+    ASSERT_FALSE(shipping_.error) << "the shipper does not finish: " << shipping_.error->what << "\n"
+                                  << report();
+    for (std::string& line : shipping_.log) {
+      if (line.starts_with("machine-")) line.erase(0, line.find(": ") + 2);
+      if (line.starts_with('#')) continue;
+      const bool is_first = positions_.emplace(line, &line - shipping_.log.data()).second;
+      ASSERT_TRUE(is_first) << line << " is stored twice\n" << report();
     }
+    for (const Logger& logger : loggers_) {
+      check_headers(logger);
+      check_lines(logger);
+      if (testing::Test::HasFatalFailure()) return;
+    }
+    for (const auto& [line, position] : positions_)
+      FAIL() << line << " is stored, but nobody has written it\n" << report();
   }
 
  private:
-  int pick(int below) { return std::uniform_int_distribution(0, below - 1)(random_); }
+  // ---- the beginning
 
-  void tell(const std::string& what) { told_ += what + "\n"; }
+  void set_up_shipper() {
+    auto& options = shipping_.options;
+    options.limits.group_bytes = world_.one_in(3) ? 64 : 200;
+    options.files.patterns = {"/log/app.log", "/log/w*.log", "/log/job-*.log"};
+    if (world_.one_in(4)) options.files.patterns.push_back("/log/web.log.*[0-9]");
+    options.files.from_end = world_.one_in(6);
+    options.has_name = world_.one_in(3);
+    // Lines that are gone from every file cannot be sent again. What follows them goes out under a new producer,
+    // and must not meet packets of the former one.
+    world_.may_destroy = !world_.one_in(4);
+    shipping_.packets_outlive_a_start = !world_.may_destroy;
+    shipping_.files.has_birth_times = !world_.one_in(4);
+    calls_per_interruption_ = 5 + world_.pick(60);
+    // Idle files make the state so large that it gets updates appended.
+    for (int idle = world_.one_in(8) ? 30 : 0; idle > 0; --idle)
+      shipping_.files.create("/log/w" + std::to_string(idle) + ".log");
+    if (world_.one_in(4)) {
+      options.files.open_files_max = world_.pick(2);
+      shipping_.files.descriptors_left = options.files.open_files_max + 2;
+    }
+  }
+
+  std::string any_header(const std::string& name) {
+    std::string header;
+    // Without birth times, a file that has only its header cannot be told from the next one with that inode.
+    if (!shipping_.files.has_birth_times) return header;
+    for (int line = std::array{0, 0, 2, 12}[world_.pick(4)]; line > 0; --line)
+      header += "# " + name + std::to_string(line) + std::string(90, '-') + "\n";
+    return header;
+  }
+
+  void add_loggers() {
+    const auto any_style = [&] {
+      return std::array{Style::create,       Style::create,     Style::copytruncate,
+                        Style::copytruncate, Style::renamecopy, Style::recreate}[world_.pick(6)];
+    };
+    const Style style = any_style();
+    const auto names = static_cast<Names>(world_.pick(4));
+    const std::string header = any_header("web");
+    if (world_.one_in(2)) {
+      const Style own_style = any_style();
+      const auto own_names = static_cast<Names>(world_.pick(4));
+      loggers_.emplace_back(world_, "/log/app.log", own_style, own_names, any_header("app"));
+    }
+    loggers_.emplace_back(world_, "/log/web.log", style, names, header);
+    if (names != Names::number_inside && world_.one_in(3)) {
+      const Style own_style = world_.one_in(2) ? Style::create : Style::copytruncate;
+      loggers_.emplace_back(world_, "/log/web.1.log", own_style, Names::number_last, header);
+    }
+    if (names != Names::date_inside && world_.one_in(3))
+      loggers_.emplace_back(world_, "/log/web.log", Style::daily, Names::date_inside, header);
+    if (world_.one_in(6))
+      loggers_.emplace_back(world_, "/log/job.log", Style::daily, Names::date_inside, any_header("job"));
+  }
+
+  void make_old_files() {
+    for (Logger& logger : loggers_) {
+      const bool is_main = logger.style != Style::daily && logger.path != "/log/web.1.log";
+      if (!is_main && world_.one_in(2)) continue;
+      for (int rotations = world_.pick(3); rotations > 0; --rotations) {
+        logger.write();
+        logger.rotate(), logger.finish();
+        if (world_.one_in(4)) logger.compress(), logger.finish();
+      }
+      logger.write();
+      logger.end_line();
+      for (Generation& file : logger.generations) {
+        if (!shipping_.options.files.from_end && is_named_by(shipping_.options.files.patterns, file.path))
+          continue;
+        for (const Generation::Line& line : file.lines) unwanted_.insert(line.text);
+      }
+    }
+    world_.started_at = world_.clock;
+    turn(milliseconds(100), 0);
+  }
+
+  // ---- the steps
 
   void one_step() {
-    const std::string& path = pick(2) == 0 ? app : web;
-    const int kind = pick(12);
-    tell(std::to_string(kind) + " " + path + " line " + std::to_string(written_[path].size()) + ", stored " +
-         std::to_string(shipping_.log.size()));
-    switch (kind) {
+    switch (world_.pick(16)) {
+      case 0:
+        return kill();
+      case 1:
+        return (void)(shipping_.calls_until_kill = 1 + world_.pick(100));
+      case 2:
+        return world_.one_in(4) ? shipping_.lose_packets() : shipping_.deliver_one();
+      case 3:
+        return shipping_.answer();
+      case 4:
+        return exchange_packets();
+      case 5:
+        return (void)(shipping_.is_disk_full = world_.one_in(6));
+      case 6:
+      case 7:
+      case 8:
+        return world_.one_in(5) ? let_time_pass() : turn(milliseconds(50), 3);
+      default:
+        return change_files();
+    }
+  }
+
+  void change_files() {
+    Logger& logger = *std::next(loggers_.begin(), world_.pick(static_cast<int>(loggers_.size())));
+    if (logger.is_busy() && !world_.one_in(5)) return logger.step();
+    switch (world_.pick(12)) {
       case 0:
       case 1:
       case 2:
-        return write(path);
+        logger.rotate();
+        break;
       case 3:
-        return rotate(path);
+        logger.compress();
+        break;
       case 4:
-        return pick(3) == 0 ? copy_and_truncate(path) : write(path);
+        logger.decompress();
+        break;
       case 5:
-        change_origin();
-        return shipping_.kill();
+        logger.edit();
+        break;
       case 6:
-        return (void)(shipping_.calls_until_kill = 1 + pick(60));
-      case 7:
-        return shipping_.deliver_one();
-      case 8:
-        return shipping_.answer();
-      case 9:
-        return pick(4) == 0 ? shipping_.lose_packets() : shipping_.deliver_one();
-      case 10:
-        return (void)(shipping_.is_disk_full = pick(4) == 0);
+        if (world_.one_in(3)) logger.remove_oldest();
+        break;
       default:
-        return (void)shipping_.step(std::chrono::milliseconds(pick(20) == 0 ? 11'000 : 100));
+        return logger.write();
     }
+    if (world_.one_in(3)) logger.finish();
   }
 
-  void change_origin() {
-    kills_ += 1;
-    shipping_.options.machine = "machine-" + std::to_string(kills_);
+  void turn(milliseconds passed, int interruptions) {
+    world_.tell("turn after " + std::to_string(passed.count()) + " ms, stored " +
+                std::to_string(shipping_.log.size()));
+    const int began_at = world_.clock;
+    const std::size_t said_before = shipping_.said.size();
+    interruptions_left_ = interruptions;
+    const bool has_survived = shipping_.step(passed);
+    const bool was_interrupted = std::exchange(interruptions_left_, 0) < interruptions;
+    for (const std::string& text : std::span(shipping_.said).subspan(said_before)) {
+      world_.tell("  says: " + text);
+      said_.emplace_back(world_.clock, text);
+    }
+    if (!has_survived) return world_.tell("  killed");
+    Catalogue& catalogue = shipping_.shipper().catalogue();
+    if (!was_interrupted && !catalogue.has_changed() && !catalogue.has_undecided())
+      world_.seen_until = began_at;
+  }
+
+  // No tool needs seconds for files of this size.
+  void let_time_pass() {
+    for (Logger& logger : loggers_) logger.finish();
+    turn(milliseconds(50), 0);
+    turn(milliseconds(world_.one_in(2) ? 11'000 : 1500), 0);
+  }
+
+  void exchange_packets() {
+    shipping_.answer();
+    while (shipping_.has_packets()) shipping_.deliver_one();
+    shipping_.answer();
+  }
+
+  void kill() {
+    world_.tell("kill");
+    shipping_.kill();
+    shipping_.options.machine = "machine-" + std::to_string(++kills_);
     if (kills_ % 3 == 0) shipping_.options.machine.reset();
+    if (world_.one_in(10)) world_.tell("the device gets another number"), shipping_.files.device += 1;
   }
 
-  void write(const std::string& path) {
-    for (int lines = pick(12); lines >= 0; --lines) {
-      end_line(path);
-      const std::string line =
-          path + " " + std::to_string(written_[path].size()) + std::string(pick(30), '.');
-      written_[path].push_back(line);
-      shipping_.files.append(path, line);
-      is_open_[path] = true;
-      if (lines > 0 || pick(3) > 0) end_line(path);
+  // ---- the invariant
+
+  bool was_named(const Generation& file, int since) const {
+    return std::ranges::any_of(said_, [&](const auto& said) {
+      const auto has = [&](const std::string& part) { return said.second.find(part) != std::string::npos; };
+      return said.first > since && (has("lost") || has("skipped") || has("only if the file returns")) &&
+             std::ranges::any_of(file.names, [&](const std::string& name) { return has(name + " "); });
+    });
+  }
+
+  void check_lines(const Logger& logger) {
+    std::ptrdiff_t previous = -1;
+    // A file with a long header can be taken for the successor of one that is gone.
+    bool follows_lost_file = false;
+    for (const Generation& file : logger.generations) {
+      // Each daily file may be a log of its own.
+      if (logger.style == Style::daily) previous = -1;
+      for (const Generation::Line& line : file.lines) {
+        const auto stored = positions_.find(line.text);
+        if (stored == positions_.end()) {
+          const bool may_be_missing =
+              line.fate == Fate::destroyed || file.may_be_skipped || follows_lost_file;
+          ASSERT_TRUE(
+              unwanted_.contains(line.text) || line.fate == Fate::destroyed_unseen ||
+              (may_be_missing && was_named(file, file.may_be_skipped ? file.opened_at : line.written_at)))
+              << line.text << (may_be_missing ? " is lost in silence\n" : " is not stored\n") << report();
+          continue;
+        }
+        const std::ptrdiff_t position = positions_.extract(stored).mapped();
+        // Lines that come back from an archive are late.
+        if (file.was_decompressed) continue;
+        ASSERT_FALSE(unwanted_.contains(line.text)) << line.text << " is older than the first start\n"
+                                                    << report();
+        if (follows_lost_file) continue;
+        ASSERT_LT(std::exchange(previous, position), position) << line.text << " is stored too early\n"
+                                                               << report();
+      }
+      follows_lost_file = follows_lost_file || (file.is_destroyed && logger.header.size() >= head_bytes_max);
     }
   }
-  void end_line(const std::string& path) {
-    if (std::exchange(is_open_[path], false)) shipping_.files.append(path, "\n");
-  }
-  void end_lines() {
-    end_line(app);
-    end_line(web);
+
+  // A new log with a short header is no former one, whatever its inode number.
+  void check_headers(const Logger& logger) {
+    if (logger.path != "/log/app.log" || logger.header.empty()) return;
+    const std::string first_line = logger.header.substr(0, logger.header.find('\n'));
+    const auto stored = static_cast<std::size_t>(std::ranges::count(shipping_.log, first_line));
+    ASSERT_LE(stored, logger.generations.size()) << "a header is stored twice\n" << report();
+    if (logger.style != Style::recreate || logger.header.size() >= head_bytes_max) return;
+    if (!shipping_.files.has_birth_times || shipping_.options.files.from_end) return;
+    const auto is_whole = [&](const Generation& file) {
+      return !file.lines.empty() && positions_.contains(file.lines.front().text);
+    };
+    ASSERT_GE(stored, std::ranges::count_if(logger.generations, is_whole)) << "a header is skipped\n"
+                                                                           << report();
   }
 
-  std::string rotated(const std::string& path, int number) const {
-    const std::string suffix = "." + std::to_string(number);
-    return keeps_extension_ ? std::string(path).insert(path.rfind('.'), suffix) : path + suffix;
-  }
-  void make_way(const std::string& path) {
-    end_line(path);
-    int last = 1;
-    while (shipping_.files.exists(rotated(path, last))) ++last;
-    for (; last > 1; --last) shipping_.files.rename(rotated(path, last - 1), rotated(path, last));
-  }
-  void rotate(const std::string& path) {
-    if (!shipping_.files.exists(path)) return;
-    make_way(path);
-    shipping_.files.rename(path, rotated(path, 1));
-    if (pick(2) == 0) shipping_.step();
-    if (pick(2) == 0) shipping_.files.create(path);
-  }
-  void copy_and_truncate(const std::string& path) {
-    if (!shipping_.files.exists(path)) return;
-    make_way(path);
-    shipping_.files.copy(path, rotated(path, 1));
-    if (pick(2) == 0) shipping_.step();
-    // What comes between the copy and the truncation is lost, unless it was read in time.
-    const std::size_t before = written_[path].size();
-    if (!shipping_.packets_outlive_a_start && pick(3) == 0) write(path);
-    end_line(path);
-    for (std::size_t line = before; line < written_[path].size(); ++line)
-      may_be_lost_.insert(written_[path][line]);
-    if (pick(2) == 0) shipping_.step();
-    shipping_.files.truncate(path);
+  std::string report() const {
+    std::string loggers;
+    for (const Logger& each : loggers_)
+      loggers += each.path + " has a header of " + std::to_string(each.header.size()) + " bytes\n";
+    return world_.told + loggers + "birth times: " + std::to_string(shipping_.files.has_birth_times) +
+           ", open files: " + std::to_string(shipping_.options.files.open_files_max) + "\n" + shipping_.state;
   }
 
-  std::mt19937_64 random_;
-  int kills_ = 0;
-  bool keeps_extension_ = false;
-  std::string told_;
-  std::set<std::string> may_be_lost_;
   Shipping shipping_;
-  std::map<std::string, std::vector<std::string>> written_;
-  std::map<std::string, bool> is_open_;
+  World world_;
+  std::list<Logger> loggers_;
+  int kills_ = 0;
+  int calls_per_interruption_ = 1;
+  int interruptions_left_ = 0;
+  // These lines were there at the first start, in a file that no pattern matches or with --from-end.
+  std::set<std::string> unwanted_;
+  std::vector<std::pair<int, std::string>> said_;
+  std::unordered_map<std::string, std::ptrdiff_t> positions_;
 };
 
 std::optional<std::uint64_t> number_from(const char* variable) {
@@ -172,16 +315,15 @@ std::optional<std::uint64_t> number_from(const char* variable) {
   return std::strtoull(text, nullptr, 10);
 }
 
-TEST(ShippingOfFiles, StoresEachLineOnceWhateverIsKilled) {
-  // BELLWETHER_SEED=N plays one story again, BELLWETHER_SEEDS=N plays so many.
-  const std::optional<std::uint64_t> wanted = number_from("BELLWETHER_SEED");
-  const std::uint64_t first = wanted.value_or(1);
-  const std::uint64_t last = wanted ? first : number_from("BELLWETHER_SEEDS").value_or(100);
-  for (std::uint64_t seed = first; seed <= last; ++seed) {
+TEST(ShippingOfFiles, StoresEachLineOnceOrNamesItsFile) {
+  // BELLWETHER_SEED is the first seed, and BELLWETHER_SEEDS is the number of histories.
+  const std::optional<std::uint64_t> first = number_from("BELLWETHER_SEED");
+  const std::uint64_t count = number_from("BELLWETHER_SEEDS").value_or(first ? 1 : 100);
+  for (std::uint64_t seed = first.value_or(1); seed < first.value_or(1) + count; ++seed) {
     SCOPED_TRACE("BELLWETHER_SEED=" + std::to_string(seed));
-    Story story(seed);
-    story.run(150);
-    story.check();
+    History history(seed);
+    history.run(150);
+    if (!testing::Test::HasFatalFailure()) history.check();
     if (testing::Test::HasFatalFailure()) return;
   }
 }

@@ -63,6 +63,8 @@ class MemoryFiles : public FileSystem {
     at(path)->is_unreadable = is_unreadable;
   }
   void make_special(const std::string& path, const std::string& kind) { at(path)->kind = kind; }
+  const std::string& text(const std::string& path) const { return names_.at(path)->text; }
+  std::int64_t& modified_ns(const std::string& path) { return names_.at(path)->modified_ns; }
   bool exists(const std::string& path) const { return names_.contains(path); }
   std::uint64_t inode(const std::string& path) { return at(path)->inode; }
 
@@ -96,6 +98,7 @@ class MemoryFiles : public FileSystem {
     return found;
   }
   std::string resolved(const std::string& path) override {
+    on_access();
     return targets_.contains(path) ? targets_[path] : path;
   }
   std::vector<std::string> names_in(const std::string& folder) override {
@@ -132,7 +135,7 @@ class MemoryFiles : public FileSystem {
   struct File {
     std::string text;
     std::string durable_text;
-    std::uint64_t inode = 0;
+    std::uint64_t inode = 1;
     std::int64_t modified_ns = 0;
     std::uint64_t born_ns = 0;
     std::string kind;
@@ -149,7 +152,10 @@ class MemoryFiles : public FileSystem {
       files_.descriptors_left -= 1;
     }
     ~Open() override { files_.descriptors_left += 1; }
-    Result<FileInfo> info() const override { return file_->info(files_.device); }
+    Result<FileInfo> info() const override {
+      files_.on_access();
+      return file_->info(files_.device);
+    }
     Result<std::size_t> read(std::uint64_t offset, std::span<std::byte> into) const override {
       files_.on_access();
       if (offset >= file_->text.size()) return 0;
@@ -158,6 +164,7 @@ class MemoryFiles : public FileSystem {
       return bytes;
     }
     bool is_deleted() const override {
+      files_.on_access();
       return std::ranges::none_of(files_.names_, [this](const auto& name) { return name.second == file_; });
     }
     bool is_hole(std::uint64_t from, std::uint64_t to) const override {

@@ -64,9 +64,12 @@ TEST_F(LogFolder, ANewDailyFileIsALogOfItsOwn) {
 TEST_F(LogFolder, AFileWithTheHeaderOfTheLogIsShippedWhenItDiffers) {
   write(app, "header\none\n");
   write(daily, "header\n");
-  EXPECT_THAT(shipping.said, ElementsAre(daily + " is skipped: it is taken for a copy of " + app));
+  EXPECT_THAT(shipping.said, ElementsAre(daily + " is skipped: it is taken for a copy of " + app +
+                                         "; it is shipped if it gets new lines"));
   shipping.kill();
+  ship();
   write(daily, "two\n");
+  EXPECT_EQ(shipping.said.back(), daily + " has new lines, and is shipped after all");
   EXPECT_THAT(shipping.log, ElementsAre("header", "one", "header", "two"));
 }
 

@@ -96,6 +96,7 @@ class Shipping : public StateStore, public Outlet {
     stored_in.resize(log.size(), partition);
     keys.resize(log.size(), packet.key);
   }
+  bool has_packets() const { return !packets_.empty(); }
   void lose_packets() { packets_.clear(); }
   // The appender's part: registers, sends again what has no answer, takes answers.
   void answer() {

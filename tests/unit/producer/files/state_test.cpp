@@ -25,6 +25,12 @@ State example() {
   copy.is_ignored = true;
   copy.copy_of = 3;
   copy.origin = "/var/log/app.1.log";
+  copy.own_path = "/var/log/app.2.log";
+  copy.size = 6000;
+  copy.end = {256, 8};
+  copy.is_live = true;
+  copy.skip_reason = SkipReason::replacement;
+  state.archives = {"/var/log/app.3.log"};
   copy.born_ns = 1'800'000'000'000'000'001;
   state.files = {file, copy};
   copy.key = 2;

@@ -1,0 +1,80 @@
+#include "producer/files/candidate.hpp"
+
+#include <utility>
+
+namespace bellwether::producer::files {
+
+Result<Candidate> Candidate::of(std::unique_ptr<OpenFile> file, const FileInfo& info) {
+  Candidate candidate(std::move(file), info);
+  const Result<std::uint64_t> end = end_of_data(candidate.file(), 0, info.size);
+  if (!end) return tl::unexpected(end.error());
+  Result<std::string> beginning = beginning_of(candidate.file(), *end);
+  if (!beginning) return tl::unexpected(beginning.error());
+  candidate.data_bytes_ = *end;
+  candidate.beginning_ = std::move(*beginning);
+  return candidate;
+}
+
+bool Candidate::agrees_with(const std::string& beginning) const {
+  return beginning_.starts_with(beginning) || beginning.starts_with(beginning_);
+}
+
+bool Candidate::begins_like(const Followed& known) const {
+  const Fingerprint& head = known.record.content.head;
+  return !beginning_.empty() &&
+         (agrees_with(known.beginning) || (head.bytes > 0 && has_head(beginning_, head)));
+}
+
+Result<Overlap> Candidate::compare_with_lost(const FileRecord& record, const std::string& beginning,
+                                             bool was_contained) const {
+  const Content& content = record.content;
+  Overlap overlap;
+  if (content.head.bytes == 0 || beginning_.empty()) return overlap;
+  // The fingerprint of the head can cover more bytes than this file has.
+  overlap.has_head =
+      has_head(beginning_, content.head) || (beginning_.size() < content.head.bytes &&
+                                             (beginning.empty() ? was_contained : agrees_with(beginning)));
+  if (!overlap.has_head) return overlap;
+  const Result<bool> has_end = info_.size >= content.place ? has_tail(*file_, content) : false;
+  if (!has_end) return tl::unexpected(has_end.error());
+  if (*has_end) overlap.shared_bytes = content.place;
+  if (const Content seen = record.seen(); info_.size >= seen.place) {
+    const Result<bool> has_seen = has_tail(*file_, seen);
+    if (!has_seen) return tl::unexpected(has_seen.error());
+    overlap.end = *has_seen && *has_end ? Overlap::End::same : Overlap::End::differs;
+  }
+  if (data_bytes_ > content.place) return overlap;
+  const bool is_shorter = data_bytes_ < content.place;
+  overlap.is_contained = (*has_end && content.tail.bytes > 0) ||
+                         (is_shorter && (was_contained || data_bytes_ <= beginning.size()));
+  overlap.is_shorter = is_shorter && !overlap.is_contained;
+  return overlap;
+}
+
+Result<Overlap> Candidate::compare_with_open(const Followed& known, const OpenFile& original) const {
+  const Content& content = known.record.content;
+  const Result<bool> is_contained = content_up_to(*file_, data_bytes_).and_then([&](const Content& whole) {
+    return fits(original, whole);
+  });
+  if (!is_contained) return tl::unexpected(is_contained.error());
+  if (*is_contained) return Overlap{.has_head = true, .shared_bytes = {}, .end = {}, .is_contained = true};
+  const Result<bool> is_unchanged = fits(original, known.examined);
+  if (!is_unchanged) return tl::unexpected(is_unchanged.error());
+  if (!*is_unchanged) return failure(std::errc::illegal_byte_sequence, "it was rewritten");
+  Overlap overlap;
+  overlap.has_head = content.head.bytes > 0 && has_head(beginning_, content.head);
+  if (!overlap.has_head) return overlap;
+  // A truncation goes unnoticed if the log had only its header, and the logger writes that again. The copy then
+  // has what the previous look has seen, but not what this one has.
+  for (const Content& part : {known.examined, known.record.seen()}) {
+    const Result<bool> has_part = fits(*file_, part);
+    if (!has_part) return tl::unexpected(has_part.error());
+    if (!*has_part) continue;
+    overlap.shared_bytes = part.place;
+    overlap.end = Overlap::End::same;
+    break;
+  }
+  return overlap;
+}
+
+}  // namespace bellwether::producer::files

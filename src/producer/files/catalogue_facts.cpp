@@ -1,0 +1,245 @@
+// The part of the catalogue that gathers the facts by which classify() judges an unknown file.
+#include <algorithm>
+
+#include "producer/files/catalogue.hpp"
+#include "producer/files/rotated_names.hpp"
+
+namespace bellwether::producer::files {
+namespace {
+
+using Source = Match::Source;
+
+bool is_named_after(const std::string& path, const std::string& log) {
+  return std::ranges::count(names_before_rotation(name_of(path)), name_of(log)) > 0;
+}
+
+bool is_at_log(const Followed& each, const Log& log) {
+  return each.is_listed && log.listing.current && each.record.id == log.listing.current->info.id;
+}
+
+Match match_of(const Overlap& overlap, const FileRecord& record, const Seen& seen,
+               const std::string& resolved) {
+  Match match{overlap};
+  match.key = record.key;
+  match.has_full_head = record.content.head.bytes == head_bytes_max;
+  match.had_name = name_of(record.path) == name_of(seen.path);
+  match.was_log = is_current_by_name(record) || names_before_rotation(name_of(record.path)).empty() ||
+                  (is_at_own_path(record) && is_named_after(seen.path, record.own_path));
+  match.size = record.seen().place;
+  match.is_unfinished = record.size > record.content.place;
+  const bool is_of_log = record.origin.empty() && !record.is_live;
+  match.is_namesake =
+      is_named_after(seen.path, record.own_path) || is_named_after(seen.path, record.path) ||
+      (is_of_log && (is_named_after(seen.path, record.log) || is_named_after(seen.path, resolved)));
+  return match;
+}
+
+// Returns the record that had the name when the log was last settled, and still has it.
+const Followed* unmoved_file(const Log& log, const std::string& rotated_from) {
+  const auto found = std::ranges::find_if(log.files, [&](const auto& each) {
+    if (each->is_gone || each->is_displaced || each->record.is_ignored) return false;
+    if (rotated_from.empty()) return each->is_current && is_at_log(*each, log);
+    return each->record.path == rotated_from && each->is_listed && !each->is_stale;
+  });
+  return found == log.files.end() ? nullptr : found->get();
+}
+
+// Returns the time of the last change of a log that was empty at the previous look, or is empty and has no record.
+std::optional<std::int64_t> change_of_empty_log(const Log& log, const std::string& rotated_from,
+                                                const Followed* unmoved) {
+  if (unmoved != nullptr)
+    return unmoved->record.content.head.bytes == 0 ? std::optional(unmoved->info.modified_ns) : std::nullopt;
+  if (const auto& current = log.listing.current; rotated_from.empty()) {
+    const bool has_record =
+        std::ranges::any_of(log.files, [&](const auto& each) { return is_at_log(*each, log); });
+    return current && current->info.size == 0 && !has_record ? std::optional(current->info.modified_ns)
+                                                             : std::nullopt;
+  }
+  const auto listed = std::ranges::find(log.listing.rotated, rotated_from, &Seen::path);
+  if (listed == log.listing.rotated.end() || listed->info.size > 0) return std::nullopt;
+  return listed->info.modified_ns;
+}
+
+void add_facts_of_log(const Log& log, const Seen& seen, bool is_of_live_log, Facts& facts) {
+  const Followed* unmoved = unmoved_file(log, seen.rotated_from);
+  facts.may_have_rotated = seen.rotated_from.empty() || is_of_live_log;
+  if (const auto changed_ns = change_of_empty_log(log, seen.rotated_from, unmoved)) {
+    // An empty log may have been filled, copied and truncated unnoticed, and then it is newer than the copy.
+    const auto made_ns = std::max(seen.info.modified_ns, static_cast<std::int64_t>(seen.info.born_ns));
+    facts.is_beside_empty_log = facts.may_have_rotated;
+    facts.may_have_rotated = facts.may_have_rotated && made_ns <= *changed_ns;
+  } else if (unmoved != nullptr) {
+    facts.may_have_rotated = false;
+    facts.is_log_continued = unmoved->is_stale;
+  }
+  facts.predates_log = log.listing.current && seen.info.born_ns != 0 && seen.rotated_from.empty() &&
+                       seen.info.born_ns < log.listing.current->info.born_ns;
+  facts.is_backdated = seen.info.modified_ns < static_cast<std::int64_t>(seen.info.born_ns);
+  facts.is_dated =
+      is_dated(name_of(seen.path), name_of(seen.rotated_from.empty() ? log.path : seen.rotated_from));
+  facts.is_behind_link = is_link_to_rotation(log.path, log);
+  facts.is_older_than_all_shipped =
+      facts.is_behind_link && std::ranges::all_of(log.files, [&](const auto& each) {
+        return each->record.is_ignored || seen.info.modified_ns < each->info.modified_ns;
+      });
+}
+
+}  // namespace
+
+bool Catalogue::may_have_rotated(const Log& log, const Seen& seen) {
+  Facts facts;
+  add_facts_of_log(log, seen, false, facts);
+  return facts.may_have_rotated && log.was_looked_at;
+}
+
+// Returns the matching path of a file whose name does not prove that it is a rotation, or else an empty text.
+std::string Catalogue::path_as_other_log(const Log& log, const Seen& seen) {
+  if (!has_same_extension(seen.path, log.path) && !is_link_to_rotation(log.path, log)) return {};
+  return lister_.matching_path(log.path, seen);
+}
+
+// A file that was taken for a rotation may turn out to be a log itself. Returns a record of the log of that
+// kind to which an unknown file belongs, or null.
+const FileRecord* Catalogue::live_log_at(const Log& log, const Seen& seen) const {
+  const std::string& path = seen.rotated_from.empty() ? seen.path : seen.rotated_from;
+  const auto is_it = [&](const FileRecord& record) {
+    if (record.is_ignored || record.own_path.empty() || record.log != log.path ||
+        name_of(record.own_path) != name_of(path))
+      return false;
+    return (is_at_own_path(record) && (record.is_live || !seen.rotated_from.empty())) ||
+           is_named_after(record.path, path);
+  };
+  for (const auto& each : log.files) {
+    if (is_it(each->record)) return &each->record;
+  }
+  const auto former = std::ranges::find_if(former_.records(), is_it);
+  return former == former_.records().end() ? nullptr : &*former;
+}
+
+// Returns the logs of which a file in the folder of `log` is named like a rotation.
+std::vector<Log*> Catalogue::logs_above(const Log& log, const std::string& path) {
+  std::vector<Log*> found;
+  for (const std::string& name : names_before_rotation(name_of(path))) {
+    const auto other = logs_.find(in_folder(folder_of(log.path), name));
+    if (other != logs_.end()) found.push_back(&other->second);
+  }
+  return found;
+}
+
+Result<Facts> Catalogue::facts_of(Log& log, Arrival& arrival, const Candidate& candidate, Scope scope) {
+  const Seen seen{arrival.seen.path, candidate.info(), arrival.seen.rotated_from};
+  Facts facts;
+  facts.data_bytes = candidate.data_bytes();
+  if (!log.was_looked_at)
+    facts.first_look = is_new_to_patterns(log) ? Facts::FirstLook::of_pattern : Facts::FirstLook::of_new_log;
+  facts.archive = archives_.find(arrival.is_current ? log.resolved : seen.path);
+  if (!arrival.is_current) {
+    arrival.own_path = path_as_other_log(log, seen);
+    facts.name = arrival.own_path.empty() ? Facts::Name::rotation : Facts::Name::ambiguous;
+    facts.is_matched = !lister_.matching_path(log.path, seen).empty();
+    facts.is_second_rotation = !seen.rotated_from.empty();
+    if (!log.was_looked_at) return facts;
+    const bool may_be_live = facts.name == Facts::Name::ambiguous || facts.is_second_rotation;
+    if (const FileRecord* live = may_be_live ? live_log_at(log, seen) : nullptr) {
+      arrival.live_log = *live;
+      if (!facts.is_second_rotation) facts.name = Facts::Name::log;
+    }
+    add_facts_of_log(log, seen, arrival.live_log.has_value(), facts);
+  }
+  if (arrival.skipped != nullptr) {
+    facts.skipped_as = arrival.skipped->record.skip_reason;
+    facts.was_skipped_after_rotation = arrival.skipped->record.is_live;
+    facts.has_grown = arrival.skipped->has_outgrown_verdict();
+  }
+  const auto undecided = log.undecided.find(seen.info.id);
+  if (undecided != log.undecided.end() && undecided->second.info.born_ns == seen.info.born_ns) {
+    const Undecided& file = undecided->second;
+    facts.may_have_rotated = file.may_have_rotated.value_or(facts.may_have_rotated);
+    facts.waiting_for = now_ - file.since;
+    if (file.info == seen.info) facts.quiet_for = now_ - file.unchanged_since;
+  }
+  std::vector<Log*> related;
+  // The user may name a file that is a copy of another log.
+  if (!arrival.is_current || (!log.is_named && log.was_looked_at)) related = logs_above(log, seen.path);
+  if (std::ranges::find(related, &log) == related.end()) related.push_back(&log);
+  for (Log* each : related) {
+    if (const auto added = add_matches(*each, arrival, candidate, scope, facts); !added)
+      return tl::unexpected(added.error());
+  }
+  if (scope == Scope::lost_records || (arrival.is_current && facts.archive == Facts::Archive::none))
+    return facts;
+  return add_former_matches(log, arrival, candidate, facts).map([&] { return facts; });
+}
+
+Result<void> Catalogue::add_matches(Log& log, const Arrival& arrival, const Candidate& candidate, Scope scope,
+                                    Facts& facts) {
+  for (const auto& each : log.files) {
+    const FileRecord& record = each->record;
+    if (each->is_gone || record.is_ignored || (scope == Scope::lost_records && !each->is_lost())) continue;
+    if (each->is_lost() && record.path == arrival.seen.path && !is_current_by_name(record))
+      facts.replaces_rotation = true;
+    if (!candidate.begins_like(*each)) continue;
+    const bool was_contained =
+        arrival.skipped != nullptr && !facts.has_grown && arrival.skipped->record.copy_of == record.key;
+    const Result<Overlap> overlap = compare(candidate, *each, was_contained);
+    if (!overlap) return tl::unexpected(overlap.error());
+    if (!overlap->has_head) continue;
+    Match& match = facts.matches.emplace_back(match_of(*overlap, record, arrival.seen, log.resolved));
+    match.is_open = each->is_in_use(now_);
+    match.was_contained = was_contained;
+    match.keeps_position = each->keeps_position;
+    if (each->is_lost()) {
+      match.source = each->is_displaced ? Source::truncated : Source::missing;
+    } else if (each->copied_in == looks_) {
+      match.source = Source::copied;
+    } else {
+      match.source = is_at_log(*each, log) || is_current_by_name(record) ? Source::written : Source::rotated;
+    }
+  }
+  return {};
+}
+
+// Errors: illegal_byte_sequence, the record's file has changed since this look has examined it.
+Result<Overlap> Catalogue::compare(const Candidate& candidate, Followed& known, bool was_contained) {
+  const auto by_record = [&] {
+    return candidate.compare_with_lost(known.record, known.beginning, was_contained);
+  };
+  if (known.is_displaced || (!known.is_listed && !known.file)) return by_record();
+  std::unique_ptr<OpenFile> reopened;
+  if (!known.file) {
+    auto file = open_same(known.record.path, known.record);
+    if (!file && !is_missing(file.error())) return by_record();
+    known.is_stale = known.is_stale || !file;
+    if (!file) return failure(std::errc::illegal_byte_sequence, "it was renamed");
+    reopened = std::move(*file);
+  }
+  Result<Overlap> overlap = candidate.compare_with_open(known, known.file ? *known.file : *reopened);
+  if (!overlap && overlap.error().code == std::errc::illegal_byte_sequence) known.is_stale = true;
+  if (!overlap || known.is_listed) return overlap;
+  // A missing file that is still open can also be continued by the new one.
+  return by_record().map([&](Overlap lost) {
+    lost.has_head = lost.has_head || overlap->has_head;
+    lost.is_contained = overlap->is_contained;
+    lost.is_shorter = false;
+    return lost;
+  });
+}
+
+Result<void> Catalogue::add_former_matches(const Log& log, const Arrival& arrival, const Candidate& candidate,
+                                           Facts& facts) {
+  for (const FileRecord& record : former_.records()) {
+    const bool had_name = record.path == arrival.seen.path || record.path == arrival.own_path;
+    if (had_name && !is_current_by_name(record)) facts.replaces_rotation = true;
+    if (!had_name && (record.is_ignored || record.log != log.path)) continue;
+    Result<Overlap> overlap = candidate.compare_with_lost(record);
+    if (!overlap) return tl::unexpected(overlap.error());
+    if (!overlap->has_head) continue;
+    // Nothing of an ignored file was shipped, so it only shows that the new file is its edit.
+    if (record.is_ignored) overlap = Overlap{.has_head = true, .shared_bytes = {}};
+    facts.matches.emplace_back(match_of(*overlap, record, arrival.seen, log.resolved)).source =
+        Source::former;
+  }
+  return {};
+}
+
+}  // namespace bellwether::producer::files
