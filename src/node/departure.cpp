@@ -20,12 +20,13 @@ constexpr const char* nobody_to_follow = "it cannot leave without a majority";
 }  // namespace
 
 Departure::Departure(asio::io_context& io, NodeId self, Engine& engine, Tails& tails,
-                     service::ForwardedWrites& forwarded, OnDone on_done)
+                     service::ForwardedWrites& forwarded, Drain drain, OnDone on_done)
     : io_(io),
       self_(self),
       engine_(engine),
       tails_(tails),
       forwarded_(forwarded),
+      drain_(std::move(drain)),
       on_done_(std::move(on_done)) {}
 
 void Departure::begin(Way way) {
@@ -39,9 +40,16 @@ void Departure::begin(Way way) {
 
 asio::awaitable<void> Departure::run(Way way) {
   co_await finish_forwarded_writes();
+  // A leader stores nothing after stop_serving(), so the only voter has to store its syslog first.
+  if (!can_be_missed()) {
+    tails_.end_all("leaving");
+    co_await drain_();
+  }
   engine_.step()->stop_serving();
   tails_.end_all("leaving");
   co_await hand_over();
+  // Any other member forwards its syslog to the next leader, so that the hand-over waits for no sender.
+  if (!leads()) co_await drain_();
   auto result = Result::stopped;
   if (way == Way::leave) result = co_await leave();
   on_done_(result);

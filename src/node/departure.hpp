@@ -22,13 +22,15 @@ class Departure : public std::enable_shared_from_this<Departure> {
   enum class Way { stop, leave };
   enum class Result { stopped, left, still_member };
   using OnDone = std::function<void(Result)>;
+  // Stores the syslog that has arrived.
+  using Drain = std::function<asio::awaitable<void>()>;
 
   static constexpr std::chrono::milliseconds forwarded_writes_within{2'000};
   static constexpr std::chrono::milliseconds hand_over_within{2'000};
   static constexpr std::chrono::milliseconds leave_within{5'000};
 
   Departure(asio::io_context& io, NodeId self, Engine& engine, Tails& tails,
-            service::ForwardedWrites& forwarded, OnDone on_done);
+            service::ForwardedWrites& forwarded, Drain drain, OnDone on_done);
   void begin(Way way);
   bool is_under_way() const { return under_way_; }
 
@@ -49,6 +51,7 @@ class Departure : public std::enable_shared_from_this<Departure> {
   Engine& engine_;
   Tails& tails_;
   service::ForwardedWrites& forwarded_;
+  Drain drain_;
   OnDone on_done_;
   std::string last_obstacle_ = "no leader was there to decide it";
   bool under_way_ = false;

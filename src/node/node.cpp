@@ -389,9 +389,17 @@ void Node::begin_departure(Departure::Way way, service::ForwardedWrites& forward
   // hold up the leave itself.
   if (way == Departure::Way::leave && !engine_.replica().disk_stalled())
     write_membership(storage::Membership::leaving);
-  departure_ = std::make_shared<Departure>(io_, identity_.id, engine_, service_.tails(), forwarded,
-                                           [this](Departure::Result result) { on_departed(result); });
+  auto drain = [this] { return events_.drain_syslog([this] { announce_stop(); }); };
+  departure_ =
+      std::make_shared<Departure>(io_, identity_.id, engine_, service_.tails(), forwarded, std::move(drain),
+                                  [this](Departure::Result result) { on_departed(result); });
   departure_->begin(way);
+}
+
+// The other members stop naming this one to clients. Older releases ignore the field, and would refuse a new kind of message.
+void Node::announce_stop() {
+  for (const auto& [id, address] : addresses_.wanted())
+    peers_.send(id, HeartbeatRequest{.lost = std::nullopt, .stops = true});
 }
 
 void Node::on_departed(Departure::Result result) {
@@ -399,9 +407,7 @@ void Node::on_departed(Departure::Result result) {
   engine_.step()->give_up();
   engine_.write_checkpoint();  // here, where the log has all that it covers
   engine_.stop();
-  // The other members stop naming this one to clients. Older releases ignore the field, and would refuse a new kind of message.
-  for (const auto& [id, address] : addresses_.wanted())
-    peers_.send(id, HeartbeatRequest{.lost = std::nullopt, .stops = true});
+  announce_stop();
   if (result == Departure::Result::left) {
     mark(storage::Membership::left);
     constexpr std::uint64_t mib = 1024 * 1024;

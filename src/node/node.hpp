@@ -54,6 +54,8 @@ class Node {
     std::function<void(std::vector<Successor>, bool had_leader)> on_successors;
     std::function<void(const Result<void>& stored)> on_claimed;
     OtherLimits other_limits = {};
+    // Stores the syslog that has arrived. If that takes time, it first calls `announce_stop`.
+    std::function<asio::awaitable<void>(std::function<void()> announce_stop)> drain_syslog;
   };
 
   Node(asio::io_context& io, const Options& options, storage::DataDirectory& directory,
@@ -91,6 +93,7 @@ class Node {
   void on_answers(const std::vector<Inquiry::Finding>& findings);
   void follow_configuration();
   void begin_departure(Departure::Way way, service::ForwardedWrites& forwarded);
+  void announce_stop();
   void on_departed(Departure::Result result);
   void on_removed();
   void on_other_history();

@@ -16,6 +16,7 @@
 #include "node/joining/start_check.hpp"
 #include "node/report/log.hpp"
 #include "node/report/story.hpp"
+#include "node/syslog_drain.hpp"
 #include "settings/data_owner.hpp"
 #include "storage/files/folder.hpp"
 #include "transport/coroutine.hpp"
@@ -24,7 +25,6 @@
 namespace bellwether::node {
 namespace {
 
-constexpr std::chrono::milliseconds last_answers_within{50};
 constexpr std::chrono::seconds progress_every{2};
 constexpr std::chrono::seconds patience_with_progress{60};
 
@@ -117,9 +117,10 @@ bool Program::listen() {
   services_in_use_ = std::move(languages.services_in_use);
   listener_->speak_http(std::move(languages.http));
   listener_->speak_http2(std::move(languages.http2));
-  listener_->speak_syslog(std::move(languages.syslog));
+  syslog_ = std::move(languages.syslog);
+  listener_->speak_syslog(syslog_);
   listener_->speak_kafka(std::move(languages.kafka));
-  if (!listen_for_dns(languages)) return false;
+  if (!listen_by_udp(languages)) return false;
   metrics_.add([this](metrics::Exposition& exposition) { tell_connections(exposition); });
   metrics_.add([this](metrics::Exposition& exposition) { steps_.tell_metrics(exposition); });
   metrics_.add([this](metrics::Exposition& exposition) { traces_.tell_metrics(exposition); });
@@ -134,10 +135,28 @@ bool Program::listen() {
   return true;
 }
 
-bool Program::listen_for_dns(const Languages& languages) {
+// Without --syslog-udp the datagrams are only counted, and only where DNS keeps the port open. A closed port tells
+// the senders by itself.
+bool Program::listen_by_udp(const Languages& languages) {
+  const asio::ip::udp::endpoint endpoint(listener_->address(), options_.port);
+  std::optional<std::error_code> error;
+  if (!listen_for_dns(languages, [&](auto& dns) { error = languages.open_syslog_udp(endpoint, &dns); }))
+    return false;
+  if (!options_.syslog_udp) return true;
+  if (!error) error = languages.open_syslog_udp(endpoint, nullptr);
+  if (*error) {
+    fail("cannot receive syslog on UDP port " + std::to_string(options_.port) + " of " + options_.bind +
+         ": " + error->message() + ". Free that port, choose another --myport, or omit --syslog-udp");
+  } else if (options_.keyring && options_.syslog_from.empty()) {
+    log::warn("--syslog-udp: a node with --secret drops all datagrams until --syslog-from names the senders");
+  }
+  return !*error;
+}
+
+bool Program::listen_for_dns(const Languages& languages, const Languages::OnBound& on_own_port) {
   listener_->speak_dns(languages.dns);
   if (options_.dns_from.empty()) return true;
-  std::error_code error = languages.open_dns_udp(listener_->address(), options_.port);
+  std::error_code error = languages.open_dns_udp(listener_->address(), options_.port, on_own_port);
   // Older releases needed no UDP port, so a node still starts where another program has it.
   if (error && options_.dns_port != options_.port) {
     log::warn("cannot answer DNS on UDP port " + std::to_string(options_.port) + ": " + error.message() +
@@ -145,7 +164,7 @@ bool Program::listen_for_dns(const Languages& languages) {
   }
   if (!options_.dns_port) return true;
   if (*options_.dns_port != options_.port) {
-    error = languages.open_dns_udp(listener_->address(), *options_.dns_port);
+    error = languages.open_dns_udp(listener_->address(), *options_.dns_port, {});
     if (!error) error = listener_->open_dns_port(*options_.dns_port);
   }
   if (error) {
@@ -315,6 +334,10 @@ void Program::start_node() {
     return std::vector{connections, services_in_use_(store)};
   };
   events.on_revoked = [this] { asio::post(io_, [this] { listener_->close_to_former(*options_.keyring); }); };
+  events.drain_syslog = [this](std::function<void()> announce_stop) {
+    return drain_syslog(
+        {listener_.get(), syslog_.get(), ends_by_ == Departure::Way::leave, std::move(announce_stop)});
+  };
   node_ = std::make_unique<Node>(io_, options_, data_.directory(), identity, *opened.store, stable, metrics_,
                                  *door_, std::move(events));
   if (exiting_) return;
@@ -397,7 +420,7 @@ void Program::exit(int status) {
     listener_->stop();
     listener_->say_goodbye();
   }
-  exit_timer_.expires_after(last_answers_within);
+  exit_timer_.expires_after(transport::last_answers_within);
   exit_timer_.async_wait([this](const std::error_code&) {
     stop_watching_signals();
     io_.stop();

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <asio/io_context.hpp>
+#include <asio/ip/udp.hpp>
 #include <asio/signal_set.hpp>
 #include <asio/steady_timer.hpp>
 #include <chrono>
@@ -45,10 +46,14 @@ class Program {
   struct Languages {
     std::shared_ptr<transport::SessionMaker> http;
     std::shared_ptr<transport::SessionMaker> http2;
-    std::shared_ptr<transport::SessionMaker> syslog;
+    std::shared_ptr<transport::SyslogReceiver> syslog;
     std::shared_ptr<transport::SessionMaker> kafka;
     std::shared_ptr<transport::SessionMaker> dns;
-    std::function<std::error_code(const asio::ip::address&, std::uint16_t port)> open_dns_udp;
+    using OnBound = std::function<void(asio::ip::udp::socket&)>;
+    std::function<std::error_code(const asio::ip::address&, std::uint16_t port, const OnBound&)> open_dns_udp;
+    // `dns` is the socket that DNS has bound to the same endpoint, or null.
+    std::function<std::error_code(const asio::ip::udp::endpoint&, asio::ip::udp::socket* dns)>
+        open_syslog_udp;
     std::shared_ptr<void> companion;  // lives as long as the program
     std::function<LimitUse(const state::Store&)> services_in_use;
     SecurityWatch::Notes dns_notes;
@@ -67,7 +72,8 @@ class Program {
   void run_handlers();
   bool begins_to_join_anew();
   bool listen();
-  bool listen_for_dns(const Languages& languages);
+  bool listen_by_udp(const Languages& languages);
+  bool listen_for_dns(const Languages& languages, const Languages::OnBound& on_own_port);
   void close_door();
   void accept_logins();
   void tell_connections(metrics::Exposition& exposition) const;  // of a scrape
@@ -108,6 +114,7 @@ class Program {
   Reception reception_{metrics_};
   ServiceReception service_{metrics_, own_names(options_), options_};
   std::unique_ptr<transport::Listener> listener_;
+  std::shared_ptr<transport::SyslogReceiver> syslog_;
   std::unique_ptr<SecurityWatch> door_;
   std::unique_ptr<AccessFiles> access_files_;  // of a closed node
   std::shared_ptr<login::LoginService> logins_;

@@ -12,7 +12,7 @@ namespace bellwether::node {
 
 class StopDeadline {
  public:
-  // The last backup, forwarded writes, the handover and the removal take up to 16 s. Service managers kill after 30 s.
+  // The last backup, forwarded writes, the handover, syslog and the removal take up to 19 s. Service managers kill after 30 s.
   static constexpr std::chrono::seconds stops_within{25};
 
   StopDeadline();

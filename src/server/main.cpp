@@ -50,6 +50,12 @@ std::optional<bellwether::node::Address> dns_address(const bellwether::node::Opt
   return bellwether::node::Address{options.bind, options.dns_port.value_or(options.port)};
 }
 
+bellwether::syslog::Settings syslog_settings(const bellwether::node::Options& options) {
+  bellwether::syslog::Settings settings{.topic = options.syslog_log, .udp = {.stores = options.syslog_udp}};
+  if (options.keyring) settings.udp.senders = options.syslog_from;
+  return settings;
+}
+
 bellwether::node::LimitUse services_in_use(const bellwether::state::Store& store) {
   return {"services", "services", bellwether::catalog::count_services(store),
           bellwether::catalog::Registry::services_max, "deregister unused services"};
@@ -105,13 +111,16 @@ int run(const bellwether::node::Options& options) {
       const bellwether::kafka::Server::Options kafka_options{options.keyring, limits, options.inside,
                                                              options.initial_rebalance_delay,
                                                              options.consumer_session_timeout};
+      const auto syslog =
+          std::make_shared<bellwether::syslog::Server>(service, executor, syslog_settings(options));
       return {
           std::make_shared<bellwether::http::Server>(service, limits, std::move(front_ends), options.keyring),
           std::make_shared<bellwether::grpc::Server>(std::move(etcd), limits, std::move(count_call)),
-          std::make_shared<bellwether::syslog::Server>(service, options.syslog_log),
+          syslog,
           std::make_shared<bellwether::kafka::Server>(service, executor, kafka_options),
           dns,
           std::bind_front(&bellwether::dns::Server::open_udp, dns),
+          std::bind_front(&bellwether::syslog::Server::open_udp, syslog),
           std::move(checker),
           services_in_use,
           [dns] { return dns->notes(); },

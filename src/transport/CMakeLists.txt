@@ -3,7 +3,7 @@ bellwether_layer(transport
           dial.cpp discard.cpp doorkeeper.cpp first_byte.cpp recent_logins.cpp link_session.cpp listener.cpp log_in.cpp look_up.cpp
           memory_budget.cpp network.cpp node_certificates.cpp output_queue.cpp peer_link.cpp reach.cpp refusal.cpp replicas.cpp
           frame_decoder.cpp http_response.cpp socket_options.cpp stream.cpp tls_session.cpp tls_settings.cpp turns.cpp
-          acceptor.cpp connection_users.cpp semaphore.cpp http_caller.cpp proxy.cpp url.cpp wait_queue.cpp
+          acceptor.cpp connection_table.cpp connection_users.cpp semaphore.cpp http_caller.cpp proxy.cpp url.cpp wait_queue.cpp
   DEPENDS access codec protocol base
   LIBRARIES bellwether_asio OpenSSL::SSL)
 

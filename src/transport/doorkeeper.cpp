@@ -89,11 +89,11 @@ asio::awaitable<std::string> Doorkeeper::client_hello(Stream::Socket& socket) {
   co_return std::string();
 }
 
-asio::awaitable<Doorkeeper::Verdict> Doorkeeper::let_in(Stream& stream) {
+asio::awaitable<Doorkeeper::Verdict> Doorkeeper::let_in(Stream& stream, KeepsSilent keeps_silent) {
   const bool is_safe = co_await shake_hands(stream);
   if (!is_safe) co_return Gone{};
   acknowledge_at_once(stream.socket());
-  co_return co_await hear(stream);
+  co_return co_await hear(stream, std::move(keeps_silent));
 }
 
 // ---- the handshake
@@ -144,10 +144,15 @@ bool Doorkeeper::is_of_member(Stream::Socket& socket) const {
 
 // ---- the login
 
-asio::awaitable<Doorkeeper::Verdict> Doorkeeper::hear(Stream& stream) {
-  const Deadline deadline(stream, limits_.first_byte_within);
+asio::awaitable<Doorkeeper::Verdict> Doorkeeper::hear(Stream& stream, KeepsSilent keeps_silent) {
   Visitor visitor;
   visitor.standing.kind = Standing::Kind::stranger;
+  const Deadline deadline(stream.get_executor(), limits_.first_byte_within, [&] {
+    const auto standing = visitor.standing.is_known() ? visitor.standing : standing_by_certificate(stream);
+    const bool may_append = standing && standing->may(access::Right::append);
+    std::error_code ignored;
+    if (!stream.seen().empty() || !keeps_silent(may_append)) stream.close(ignored);
+  });
   for (std::size_t blanks = 0; blanks < blanks_before_speech_max;) {
     const FirstByte first = recognise(stream.seen());
     stream.drop_seen(first.skipped);
@@ -167,8 +172,11 @@ asio::awaitable<Doorkeeper::Verdict> Doorkeeper::hear(Stream& stream) {
     if (!login) {
       // The secret may have been dropped, the name revoked, or the grant have ended, while the visitor kept silent.
       const auto& [secret, grant] = std::tie(visitor.standing.secret, visitor.standing.grant);
-      if (secret && !keyring_->still_accepts(*secret, grant ? grant->name() : "")) co_return Gone{};
-      if (grant && grant->has_ended(wall_clock_ms())) co_return Gone{};
+      const bool has_lapsed = (secret && !keyring_->still_accepts(*secret, grant ? grant->name() : "")) ||
+                              (grant && grant->has_ended(wall_clock_ms()));
+      if (has_lapsed && visitor.speech != Speech::syslog) co_return Gone{};
+      // A sender of syslog goes on as an unauthenticated one, so that its refusal is counted and logged.
+      if (has_lapsed) visitor.standing = Standing{Standing::Kind::stranger};
       // Kafka's clients authenticate by SASL or by a certificate, so a login by packet does not count for them.
       if (visitor.speech == Speech::kafka) visitor.standing = Standing{Standing::Kind::stranger};
       const bool takes_certificate = visitor.speech == Speech::syslog || visitor.speech == Speech::http2 ||

@@ -46,7 +46,11 @@ class Doorkeeper {
   Doorkeeper(std::shared_ptr<const access::Keyring> keyring, std::vector<std::string> names,
              const ConnectionLimits& limits);
 
-  asio::awaitable<Verdict> let_in(Stream& stream);
+  // Is called if the client has sent nothing in the first seconds after its handshake or login. The argument says
+  // whether it has a certificate or a token that may append. The connection is closed unless the result is true.
+  using KeepsSilent = std::function<bool(bool may_append)>;
+
+  asio::awaitable<Verdict> let_in(Stream& stream, KeepsSilent keeps_silent);
   void show_certificate(std::shared_ptr<const access::GivenCertificate> given);
   void tell_missing_names(std::function<void(const std::string& name)> tell) {
     certificates_.on_missing_name = std::move(tell);
@@ -58,7 +62,7 @@ class Doorkeeper {
   // Waits for a whole ClientHello, and returns it without taking it. Returns an empty text if none comes.
   static asio::awaitable<std::string> client_hello(Stream::Socket& socket);
   asio::awaitable<bool> shake_hands(Stream& stream);
-  asio::awaitable<Verdict> hear(Stream& stream);
+  asio::awaitable<Verdict> hear(Stream& stream, KeepsSilent keeps_silent);
   std::optional<Standing> standing_by_certificate(Stream& stream) const;  // nullopt: it has none that is good
   asio::awaitable<Verdict> judge_token(std::string token, Stream& stream);
   Verdict judge_proof(const Login& login, Stream& stream);

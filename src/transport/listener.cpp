@@ -8,19 +8,20 @@
 #include <asio/steady_timer.hpp>
 #include <functional>
 #include <map>
-#include <set>
 #include <utility>
 
-#include "base/wall_clock.hpp"
 #include "protocol/limits.hpp"
 #include "transport/acceptor.hpp"
 #include "transport/address.hpp"
 #include "transport/close_on_exec.hpp"
+#include "transport/connection_table.hpp"
 #include "transport/connection_users.hpp"
 #include "transport/coroutine.hpp"
 #include "transport/doorkeeper.hpp"
 #include "transport/first_byte.hpp"
 #include "transport/refusal.hpp"
+#include "transport/reset_on_close.hpp"
+#include "transport/socket_options.hpp"
 
 namespace bellwether::transport {
 namespace {
@@ -35,8 +36,11 @@ std::size_t refused_at_once_max(const ConnectionLimits& limits) {
 }
 constexpr std::size_t white_space_bytes_max = 64 * limits::kib;
 constexpr std::chrono::milliseconds first_words_within{500};  // beyond the limit; a member speaks at once
-constexpr std::size_t principals_of_one_connection_max = 64;  // by HTTP/2; beyond that it is closed
-constexpr std::chrono::years watched_ahead_max{100};          // a timer cannot wait for much longer
+constexpr std::size_t sockets_at_once_max = 64;
+// Linux's default backlog has 4,096 connections.
+constexpr int accept_rounds_max = 64;
+// The end of a TLS handshake and the first record need a few turns of the event loop.
+constexpr int greeting_rounds = 16;
 constexpr std::string_view first_words_of_member = R"({"type":"hello")";
 
 // A socket whose language is not known yet.
@@ -44,8 +48,9 @@ struct Newcomer {
   explicit Newcomer(tcp::socket accepted) : stream(std::move(accepted)), address(peer_address(stream)) {}
   Stream stream;
   asio::ip::address address;
-  Reservation place;
+  ConnectionTable::Added place;
   std::uint64_t accepted_at = 0;
+  bool is_silent = false;
 };
 
 std::string user_of(const Newcomer& newcomer, const Standing& standing, Speech speech) {
@@ -84,11 +89,13 @@ struct Listener::Impl : std::enable_shared_from_this<Impl> {
         pause_timer_(acceptor_.get_executor()),
         handler_(handler),
         limits_(limits),
-        memory_(std::make_shared<MemoryBudget>(limits)) {}
+        memory_(std::make_shared<MemoryBudget>(limits)),
+        table_(std::make_shared<ConnectionTable>(acceptor_.get_executor(), limits)) {}
 
   asio::awaitable<void> accept_loop() { return accept_at(acceptor_, &Impl::admit); }
   asio::awaitable<void> dns_accept_loop() { return accept_at(dns_acceptor_, &Impl::admit_dns); }
   asio::awaitable<void> accept_at(tcp::acceptor& acceptor, void (Impl::*take)(tcp::socket));
+  bool accept_waiting();
   void admit_dns(tcp::socket socket);
   void admit(tcp::socket socket);
   void welcome(const std::shared_ptr<Newcomer>& newcomer);
@@ -96,30 +103,24 @@ struct Listener::Impl : std::enable_shared_from_this<Impl> {
   asio::awaitable<void> greet(std::shared_ptr<Newcomer> newcomer);
   asio::awaitable<void> greet_by_tls(std::shared_ptr<Newcomer> newcomer);
   asio::awaitable<void> serve(std::shared_ptr<Newcomer> newcomer, Standing standing, Speech speech);
+  void serve_syslog(Newcomer& newcomer, Standing standing);
+  bool keeps_silent(Newcomer& newcomer, bool may_append);
   asio::awaitable<void> greet_beyond_limit(std::shared_ptr<Newcomer> newcomer);
+  asio::awaitable<void> refuse_as_busy(std::shared_ptr<Newcomer> newcomer, Speech speech, std::string words);
   asio::awaitable<void> give_moment_to_member(std::shared_ptr<Connection> connection);
   std::shared_ptr<Connection> become_connection(Newcomer& newcomer, Standing standing);
   void become_session(Newcomer& newcomer, Standing standing, SessionMaker& maker, Speech speech);
+  // A node that has just started does not know yet which names were revoked (SC17).
+  bool may_be_revoked(const Standing& standing) const {
+    return standing.grant && standing.secret && !door_.keyring->knows_revoked();
+  }
 
-  struct Place {
-    std::function<void()> close;         // whatever takes it
-    std::optional<access::Mark> secret;  // of a member; clients are principals
-    std::unique_ptr<Deadline> end;       // of a token; null: it has none
-    std::set<RecentLogins::Principal> principals;
-    std::weak_ptr<Connection> packets = {};
-    std::function<void()> dismiss = {};
-  };
-  Reservation take_place(std::function<void()> close_it, const Standing& standing, const std::string& user);
-  bool make_room();
-  bool claim_place(const std::string& user, bool is_privileged);
-  bool is_full() const { return users_.size() >= limits_.connections_max; }
+  void count_refusal(const Newcomer& newcomer, Speech speech, ErrorCode reason, const std::string& why);
   void note_refused(const std::string& client, const access::MissingCredential& lacks);
-  enum class Arrival { instead, beside };  // of the principal who was there before
-  void note(Place& place, RecentLogins::Principal principal, Arrival arrival);
-  void forget_principals(Place& place);
   std::optional<Standing> standing_of_syslog(tcp::socket& socket) const;  // none: it needs a login
   void close();
-  void close_connections();
+  void say_goodbye_to_clients();
+  asio::awaitable<void> close_clients();
 
   tcp::acceptor acceptor_;
   tcp::acceptor dns_acceptor_;
@@ -127,31 +128,28 @@ struct Listener::Impl : std::enable_shared_from_this<Impl> {
   PacketHandler& handler_;
   const ConnectionLimits limits_;
   const std::shared_ptr<MemoryBudget> memory_;
+  const std::shared_ptr<ConnectionTable> table_;
   std::shared_ptr<SessionMaker> http_;
   std::shared_ptr<SessionMaker> http2_;
-  std::shared_ptr<SessionMaker> syslog_;
+  std::shared_ptr<SyslogReceiver> syslog_;
   std::shared_ptr<SessionMaker> kafka_;
   std::shared_ptr<SessionMaker> dns_;
   std::unique_ptr<Doorkeeper> doorkeeper_;  // null: this node was started without a secret
   Door door_;
-  RecentLogins principals_;
-  std::map<std::uint64_t, Place> places_;
-  std::set<std::uint64_t> strangers_;  // of the places at a closed node: where nobody has logged in yet
-  std::set<std::uint64_t> senders_;    // of syslog, who are let in without a login
-  std::uint64_t next_place_ = 0;
+  // These syslog sessions are not started, and so leave their bytes unread, until the revocations are known.
+  std::map<ConnectionTable::Number, std::shared_ptr<Session>> awaiting_revocations_;
   std::uint64_t accepted_ = 0;
+  std::size_t being_greeted_ = 0;
   std::size_t being_refused_ = 0;
-  // The table has all connections but those that still have to authenticate.
-  ConnectionUsers users_;
-  std::uint64_t evicted_ = 0;
-  std::string last_evicted_;
+  bool has_said_goodbye_ = false;
 };
 
 asio::awaitable<void> Listener::Impl::accept_at(tcp::acceptor& acceptor, void (Impl::*take)(tcp::socket)) {
   while (acceptor.is_open()) {
     tcp::socket socket(acceptor.get_executor());
     const auto [error] = co_await acceptor.async_accept(socket, as_result);
-    if (!acceptor.is_open()) break;
+    // A connection that was accepted just before the stop may hold syslog, which its sender will not repeat.
+    if (error && !acceptor.is_open()) break;
     if (!error) {
       ++accepted_;
       set_close_on_exec(socket);
@@ -164,33 +162,55 @@ asio::awaitable<void> Listener::Impl::accept_at(tcp::acceptor& acceptor, void (I
   }
 }
 
+// Returns true if more connections may wait.
+bool Listener::Impl::accept_waiting() {
+  std::error_code error;
+  acceptor_.non_blocking(true, error);
+  for (std::size_t count = 0; !error && count < sockets_at_once_max; ++count) {
+    tcp::socket socket(acceptor_.get_executor());
+    acceptor_.accept(socket, error);
+    if (error) break;
+    ++accepted_;
+    set_close_on_exec(socket);
+    admit(std::move(socket));
+  }
+  return !error;
+}
+
 // A secured node learns only by the login whose connection this is, so it takes some beyond its limit.
 void Listener::Impl::admit(tcp::socket socket) {
-  if (!doorkeeper_ && is_full()) return turn_away(std::move(socket));
-  const bool may_exceed = is_full() && senders_.empty() && strangers_.size() < limits_.strangers_beyond_max;
-  if (places_.size() >= limits_.connections_max && !may_exceed) make_room();
+  if (!doorkeeper_) {
+    if (table_->is_full() && !table_->evict_silent()) return turn_away(std::move(socket));
+  } else if (table_->size() >= limits_.connections_max && !table_->may_exceed()) {
+    table_->make_room();
+  }
   welcome(std::make_shared<Newcomer>(std::move(socket)));
 }
 
 void Listener::Impl::welcome(const std::shared_ptr<Newcomer>& newcomer) {
   if (kafka_) newcomer->accepted_at = kafka_->now();
   auto close_it = [weak = std::weak_ptr<Newcomer>(newcomer)] {
+    const auto still_there = weak.lock();
+    if (!still_there) return;
+    if (still_there->is_silent) reset_on_close(still_there->stream.socket());
     std::error_code ignored;
-    if (const auto still_there = weak.lock()) still_there->stream.close(ignored);
+    still_there->stream.close(ignored);
   };
   newcomer->place =
-      take_place(std::move(close_it), {Standing::Kind::stranger}, user_of(*newcomer, {}, Speech::unknown));
+      table_->add({std::move(close_it)}, {Standing::Kind::stranger}, user_of(*newcomer, {}, Speech::unknown));
   auto run = [self = shared_from_this(), newcomer] { return self->greet(newcomer); };
-  auto ended = [newcomer](const std::exception_ptr& exception) {
+  ++being_greeted_;
+  auto ended = [self = shared_from_this(), newcomer](const std::exception_ptr& exception) {
     if (exception) report_exception(exception, "greeting a connection");
+    --self->being_greeted_;
   };
   start_coroutine(acceptor_.get_executor(), std::move(run), std::move(ended));
 }
 
 void Listener::Impl::admit_dns(tcp::socket socket) {
   Newcomer newcomer(std::move(socket));
-  if (places_.size() >= limits_.connections_max && !make_room() &&
-      !claim_place(user_of(newcomer, {}, Speech::dns), false))
+  if (table_->size() >= limits_.connections_max && !table_->make_room() &&
+      !table_->claim_place(user_of(newcomer, {}, Speech::dns), false))
     return handler_.on_refused(ErrorCode::busy);
   become_session(newcomer, {Standing::Kind::stranger}, *dns_, Speech::dns);
 }
@@ -208,51 +228,28 @@ std::optional<Standing> Listener::Impl::standing_of_syslog(tcp::socket& socket) 
   return standing;
 }
 
-// A connection over HTTP may bring another token with each request. By HTTP/2 the calls of several principals are under way at once.
-void Listener::Impl::note(Place& place, RecentLogins::Principal principal, Arrival arrival) {
-  if (place.principals.contains(principal)) return;
-  principals_.came(principal, Clock::now());
-  if (arrival == Arrival::instead) forget_principals(place);
-  place.principals.insert(std::move(principal));
+// A program may connect at its start and log its first record days later. It would not notice that the connection was
+// closed, and lose that record. So a connection that may send syslog stays until its place is needed or its machine dies.
+bool Listener::Impl::keeps_silent(Newcomer& newcomer, bool may_append) {
+  tcp::socket& socket = newcomer.stream.socket();
+  const bool may_send = !doorkeeper_ || door_.allows_plain || may_append || standing_of_syslog(socket);
+  if (!syslog_ || !may_send) return false;
+  set_stream_options(socket);
+  newcomer.is_silent = true;
+  table_->on_silent(newcomer.place.number);
+  return true;
+}
+
+// Other clients learn the reason from a response, and a sender of syslog only from the node's log.
+void Listener::Impl::count_refusal(const Newcomer& newcomer, Speech speech, ErrorCode reason,
+                                   const std::string& why) {
+  if (speech == Speech::syslog && syslog_) return syslog_->on_refused(newcomer.address, reason, why);
+  handler_.on_refused(reason);
 }
 
 void Listener::Impl::note_refused(const std::string& client, const access::MissingCredential& lacks) {
-  if (principals_.refuse(client, lacks, Clock::now()))
+  if (table_->principals().refuse(client, lacks, Clock::now()))
     handler_.on_locked_out(client + " without " + lacks.text());
-}
-
-void Listener::Impl::forget_principals(Place& place) {
-  for (const RecentLogins::Principal& principal : place.principals) principals_.went(principal, Clock::now());
-  place.principals.clear();
-}
-
-// Strangers must not keep out those who log in: the one that came first gives way.
-bool Listener::Impl::make_room() {
-  std::set<std::uint64_t>& giving_way = strangers_.empty() ? senders_ : strangers_;
-  if (giving_way.empty()) return false;
-  const auto place = places_.find(*giving_way.begin());
-  giving_way.erase(giving_way.begin());
-  const auto close_it = place->second.close;  // closing may give the place back
-  close_it();
-  return true;
-}
-
-// At the limit the largest user loses a connection. Returns false if the newcomer's user has about as many.
-bool Listener::Impl::claim_place(const std::string& user, bool is_privileged) {
-  while (is_full()) {
-    const ConnectionUsers::Largest largest = users_.largest();
-    if (largest.count <= (is_privileged ? 0 : users_.count_of(user) + 1)) return is_privileged;
-    const Place& place = places_.at(largest.newest);
-    if (const auto packets = place.packets.lock(); packets && packets->is_peer()) {
-      users_.assign(largest.newest, {});
-      continue;
-    }
-    ++evicted_;
-    last_evicted_ = largest.name;
-    users_.remove(largest.newest);
-    asio::post(acceptor_.get_executor(), place.close);
-  }
-  return true;
 }
 
 // The largest user may reconnect without a pause, so some of the refusals are left to other addresses.
@@ -261,7 +258,7 @@ void Listener::Impl::turn_away(tcp::socket socket) {
   const std::size_t refused_max = refused_at_once_max(limits_);
   if (being_refused_ >= refused_max &&
       (being_refused_ >= refused_max + refused_max / 4 ||
-       users_.largest().name.starts_with(newcomer->address.to_string() + ' ')))
+       table_->largest_user().starts_with(newcomer->address.to_string() + ' ')))
     return handler_.on_refused(ErrorCode::busy);
   ++being_refused_;
   auto run = [self = shared_from_this(), newcomer] { return self->greet_beyond_limit(newcomer); };
@@ -277,7 +274,11 @@ asio::awaitable<void> Listener::Impl::greet(std::shared_ptr<Newcomer> newcomer) 
   tcp::socket& socket = newcomer->stream.socket();
   std::optional<Speech> speech;
   {
-    const Deadline deadline(newcomer->stream, limits_.first_byte_within);
+    const Deadline deadline(socket.get_executor(), limits_.first_byte_within, [&] {
+      std::error_code ignored;
+      if (!newcomer->stream.seen().empty() || !keeps_silent(*newcomer, false))
+        newcomer->stream.close(ignored);
+    });
     std::array<char, 64> start;
     for (std::size_t skipped = 0; !speech && skipped <= white_space_bytes_max;) {
       const auto buffer = asio::buffer(start);
@@ -308,14 +309,17 @@ asio::awaitable<void> Listener::Impl::greet(std::shared_ptr<Newcomer> newcomer) 
   standing.kind = Standing::Kind::plain;
   if (speech == Speech::http || speech == Speech::dns)
     co_return co_await serve(newcomer, std::move(standing), *speech);
-  handler_.on_refused(ErrorCode::refused);
+  count_refusal(
+      *newcomer, speech.value_or(Speech::unknown), ErrorCode::refused,
+      "a secured node needs TLS and a client certificate, or the sender's network in --syslog-from");
   note_refused(client, access::MissingCredential::tls());
   if (speech == Speech::syslog) co_return;
   co_await refuse_plain(newcomer->stream, speech.value_or(Speech::unknown), limits_);
 }
 
 asio::awaitable<void> Listener::Impl::greet_by_tls(std::shared_ptr<Newcomer> newcomer) {
-  Doorkeeper::Verdict verdict = co_await doorkeeper_->let_in(newcomer->stream);
+  Doorkeeper::KeepsSilent keeps = std::bind_front(&Impl::keeps_silent, this, std::ref(*newcomer));
+  Doorkeeper::Verdict verdict = co_await doorkeeper_->let_in(newcomer->stream, std::move(keeps));
   if (auto* visitor = std::get_if<Doorkeeper::Visitor>(&verdict))
     co_return co_await serve(newcomer, std::move(visitor->standing), visitor->speech);
   auto* refused = std::get_if<Doorkeeper::Refused>(&verdict);
@@ -327,15 +331,13 @@ asio::awaitable<void> Listener::Impl::greet_by_tls(std::shared_ptr<Newcomer> new
 
 asio::awaitable<void> Listener::Impl::serve(std::shared_ptr<Newcomer> newcomer, Standing standing,
                                             Speech speech) {
-  if (doorkeeper_ && standing.is_known() && is_full()) {
+  if (doorkeeper_ && standing.is_known() && table_->is_full()) {
     std::string words(newcomer->stream.seen());
     const bool is_plain = standing.kind == Standing::Kind::anybody;
     if (is_plain && words.empty()) words = co_await first_words(newcomer->stream.socket());
-    if (!claim_place(user_of(*newcomer, standing, speech),
-                     is_plain ? is_essential(words) : standing.may(access::Right::operate))) {
-      handler_.on_refused(ErrorCode::busy);
-      co_return co_await refuse_busy(newcomer->stream, std::move(words), limits_);
-    }
+    if (!table_->claim_place(user_of(*newcomer, standing, speech),
+                             is_plain ? is_essential(words) : standing.may(access::Right::operate)))
+      co_return co_await refuse_as_busy(newcomer, speech, std::move(words));
   }
   if (speech == Speech::http && http_)
     co_return become_session(*newcomer, std::move(standing), *http_, speech);
@@ -343,16 +345,16 @@ asio::awaitable<void> Listener::Impl::serve(std::shared_ptr<Newcomer> newcomer, 
     co_return become_session(*newcomer, std::move(standing), *http2_, speech);
   if (speech == Speech::dns && dns_)
     co_return become_session(*newcomer, {Standing::Kind::stranger}, *dns_, Speech::dns);
-  // A node that has just started does not know yet which names were revoked (SC17). A client of Kafka with a certificate, or a sender
-  // of syslog, cannot be asked to wait for that. Its connection is closed, and it connects again.
-  const bool may_be_revoked = standing.grant && standing.secret && !door_.keyring->knows_revoked();
-  if (speech == Speech::kafka && may_be_revoked) co_return handler_.on_refused(ErrorCode::refused);
+  // A client of Kafka with a certificate cannot be asked to wait for the revocations, but it connects again.
+  if (speech == Speech::kafka && may_be_revoked(standing)) co_return handler_.on_refused(ErrorCode::refused);
   if (speech == Speech::kafka && kafka_)
     co_return become_session(*newcomer, std::move(standing), *kafka_, speech);
   if (speech == Speech::syslog && !standing.is_known())
     standing = standing_of_syslog(newcomer->stream.socket()).value_or(std::move(standing));
   if (!standing.is_known()) {  // HTTP, gRPC and Kafka bring their tokens later; others log in first
-    handler_.on_refused(ErrorCode::refused);
+    count_refusal(*newcomer, speech, ErrorCode::refused,
+                  "its client certificate is missing, expired, revoked or of another cluster; bellwetherctl "
+                  "certificate makes one");
     note_refused(describe_client(newcomer->address, speech, {}), access::MissingCredential{});
     if (speech != Speech::packets) co_return;
     ErrorAnswer why = needs_login();
@@ -362,12 +364,24 @@ asio::awaitable<void> Listener::Impl::serve(std::shared_ptr<Newcomer> newcomer, 
     become_connection(*newcomer, std::move(standing));
     co_return;
   }
-  const bool may_append = standing.may(access::Right::append) && !may_be_revoked;
-  if (speech == Speech::syslog && syslog_ && may_append)
-    co_return become_session(*newcomer, std::move(standing), *syslog_, speech);
-  if (speech == Speech::syslog && !may_append) co_return handler_.on_refused(ErrorCode::refused);
+  if (speech == Speech::syslog && syslog_) co_return serve_syslog(*newcomer, std::move(standing));
   handler_.on_refused(reason_to_refuse(speech));
   co_await refuse_speech(newcomer->stream, speech, limits_);
+}
+
+void Listener::Impl::serve_syslog(Newcomer& newcomer, Standing standing) {
+  if (standing.may(access::Right::append))
+    return become_session(newcomer, std::move(standing), *syslog_, Speech::syslog);
+  syslog_->on_refused(
+      newcomer.address, ErrorCode::refused,
+      standing.grant->name() + " lacks the permission append; make a certificate that has it");
+}
+
+// A sender of syslog reads no response, and would go on writing records while the connection lingers.
+asio::awaitable<void> Listener::Impl::refuse_as_busy(std::shared_ptr<Newcomer> newcomer, Speech speech,
+                                                     std::string words) {
+  count_refusal(*newcomer, speech, ErrorCode::busy, "this node has reached its connection limit");
+  if (speech != Speech::syslog) co_await refuse_busy(newcomer->stream, std::move(words), limits_);
 }
 
 // Clients that take all places must not keep the members from each other. Who says hello has a moment to become one.
@@ -375,10 +389,9 @@ asio::awaitable<void> Listener::Impl::greet_beyond_limit(std::shared_ptr<Newcome
   std::string words = co_await first_words(newcomer->stream.socket());
   if (!words.starts_with(first_words_of_member)) {
     const auto speech = recognise(words).speech;
-    if (speech && claim_place(user_of(*newcomer, {}, *speech), is_essential(words)))
+    if (speech && table_->claim_place(user_of(*newcomer, {}, *speech), is_essential(words)))
       co_return welcome(newcomer);
-    handler_.on_refused(ErrorCode::busy);
-    co_return co_await refuse_busy(newcomer->stream, std::move(words), limits_);
+    co_return co_await refuse_as_busy(newcomer, speech.value_or(Speech::unknown), std::move(words));
   }
   auto connection = become_connection(*newcomer, Standing());
   co_await give_moment_to_member(std::move(connection));
@@ -391,91 +404,51 @@ asio::awaitable<void> Listener::Impl::give_moment_to_member(std::shared_ptr<Conn
 }
 
 std::shared_ptr<Connection> Listener::Impl::become_connection(Newcomer& newcomer, Standing standing) {
-  newcomer.place.reset();
+  newcomer.place.reservation.reset();
   const auto connection = std::make_shared<Connection>(std::move(newcomer.stream), handler_, limits_, memory_,
                                                        std::move(standing));
   auto close_it = [weak = connection->weak_from_this()] {
     if (const auto still_there = weak.lock()) still_there->close();
   };
-  connection->place = take_place(std::move(close_it), connection->standing(),
-                                 user_of(newcomer, connection->standing(), Speech::packets));
-  places_.rbegin()->second.packets = connection;
+  const std::string user = user_of(newcomer, connection->standing(), Speech::packets);
+  ConnectionTable::Place place{.close = std::move(close_it), .packets = connection};
+  connection->place = table_->add(std::move(place), connection->standing(), user).reservation;
   connection->start();
   return connection;
 }
 
 void Listener::Impl::become_session(Newcomer& newcomer, Standing standing, SessionMaker& maker,
                                     Speech speech) {
-  newcomer.place.reset();
+  newcomer.place.reservation.reset();
   const auto session = maker.make(std::move(newcomer.stream), standing, memory_);
-  auto close_it = [weak = std::weak_ptr<Session>(session)] {
-    if (const auto still_there = weak.lock()) still_there->close();
+  const auto call = [weak = std::weak_ptr<Session>(session)](void (Session::*member)()) {
+    if (const auto still_there = weak.lock()) (*still_there.*member)();
   };
-  const std::uint64_t number = next_place_;
   // A load balancer may ask for nothing but the node's health, so the first request shows whether somebody is a principal.
   if (&maker == http_.get()) standing.plain_from.clear();
-  session->place = take_place(std::move(close_it), standing, user_of(newcomer, standing, speech));
-  places_.at(number).dismiss = [weak = std::weak_ptr<Session>(session)] {
-    if (const auto still_there = weak.lock()) still_there->dismiss();
-  };
+  ConnectionTable::Added place = table_->add({.close = std::bind_front(call, &Session::close),
+                                              .dismiss = std::bind_front(call, &Session::dismiss),
+                                              .has_requests = speech != Speech::syslog},
+                                             standing, user_of(newcomer, standing, speech));
+  session->place = std::move(place.reservation);
+  using Arrival = ConnectionTable::Arrival;
   const Arrival arrival = &maker == http2_.get() ? Arrival::beside : Arrival::instead;
-  session->on_known = [weak = weak_from_this(), number, arrival](RecentLogins::Principal principal) {
-    const auto self = weak.lock();
-    if (!self || !self->places_.contains(number)) return;
-    Place& place = self->places_.at(number);
-    if (self->strangers_.contains(number)) {
-      if (!self->claim_place(principal.name, false))
-        return asio::post(self->acceptor_.get_executor(), place.close);
-      self->strangers_.erase(number);
-      self->users_.assign(number, principal.name);
-    }
-    self->note(place, std::move(principal), arrival);
-    if (place.principals.size() > principals_of_one_connection_max)
-      asio::post(self->acceptor_.get_executor(), place.close);
+  session->on_known = [weak = std::weak_ptr(table_), number = place.number,
+                       arrival](RecentLogins::Principal principal) {
+    if (const auto table = weak.lock()) table->on_principal(number, std::move(principal), arrival);
   };
   session->accepted_at = newcomer.accepted_at;
   session->on_locked_out = [weak = weak_from_this(), address = newcomer.address, speech](
                                const access::MissingCredential& lacks, std::string_view client_id) {
     if (const auto self = weak.lock()) self->note_refused(describe_client(address, speech, client_id), lacks);
   };
-  session->start();
-}
-
-// The place is given back when the last owner of what is returned lets it go.
-Reservation Listener::Impl::take_place(std::function<void()> close_it, const Standing& standing,
-                                       const std::string& user) {
-  const std::uint64_t number = next_place_++;
-  std::unique_ptr<Deadline> end;
-  if (const auto ends_ms = standing.ends_ms()) {
-    const std::uint64_t now_ms = wall_clock_ms();
-    const std::uint64_t left_ms = *ends_ms > now_ms ? *ends_ms - now_ms : 0;
-    const auto left =
-        std::min<std::chrono::milliseconds>(std::chrono::milliseconds(left_ms), watched_ahead_max);
-    end = std::make_unique<Deadline>(acceptor_.get_executor(), left, close_it);
-  }
-  const auto members_secret = standing.grant ? std::nullopt : standing.secret;
-  Place& place =
-      places_.emplace(number, Place{std::move(close_it), members_secret, std::move(end), {}}).first->second;
-  if (!standing.plain_from.empty()) note(place, {{}, standing.plain_from, {}}, Arrival::instead);
-  if (standing.grant && standing.secret)
-    note(place, RecentLogins::Principal::of(*standing.grant), Arrival::instead);
-  if (doorkeeper_ && !standing.is_known()) {
-    strangers_.insert(number);
-  } else {
-    users_.assign(number, user);
-  }
-  if (standing.grant && !standing.secret) senders_.insert(number);
-  auto give_back = [weak = weak_from_this(), number](void*) {
-    const auto self = weak.lock();
-    if (!self) return;
-    const auto place_given_back = self->places_.find(number);
-    self->forget_principals(place_given_back->second);
-    self->places_.erase(place_given_back);
-    self->strangers_.erase(number);
-    self->senders_.erase(number);
-    self->users_.remove(number);
+  if (speech != Speech::syslog || !may_be_revoked(standing)) return session->start();
+  awaiting_revocations_.emplace(place.number, session);
+  // The session leaves the list together with its place, in case it is closed first.
+  auto leave = [weak = weak_from_this(), number = place.number, kept = std::move(session->place)](void*) {
+    if (const auto self = weak.lock()) self->awaiting_revocations_.erase(number);
   };
-  return Reservation(nullptr, std::move(give_back));
+  session->place = Reservation(nullptr, std::move(leave));
 }
 
 void Listener::Impl::close() {
@@ -485,10 +458,20 @@ void Listener::Impl::close() {
   pause_timer_.cancel();
 }
 
-void Listener::Impl::close_connections() {
-  std::vector<std::function<void()>> all;  // closing gives the place back
-  for (const auto& [number, place] : places_) all.push_back(place.close);
-  for (const auto& close_it : all) close_it();
+void Listener::Impl::say_goodbye_to_clients() {
+  if (std::exchange(has_said_goodbye_, true)) return;
+  for (const auto& maker : {http_, http2_, kafka_})
+    if (maker) maker->stop();
+}
+
+asio::awaitable<void> Listener::Impl::close_clients() {
+  asio::steady_timer moment(acceptor_.get_executor(), last_answers_within);
+  co_await moment.async_wait(as_result);
+  const std::vector<ConnectionTable::Close> clients = table_->clients_with_requests();
+  for (std::size_t at = 0; at < clients.size(); ++at) {
+    if (at % sockets_at_once_max == 0) co_await asio::post(acceptor_.get_executor(), asio::use_awaitable);
+    clients[at]();
+  }
 }
 
 Result<std::unique_ptr<Listener>> Listener::open(asio::io_context& io, const std::string& host,
@@ -507,7 +490,7 @@ void Listener::speak_http(std::shared_ptr<SessionMaker> http) { impl_->http_ = s
 
 void Listener::speak_http2(std::shared_ptr<SessionMaker> http2) { impl_->http2_ = std::move(http2); }
 
-void Listener::speak_syslog(std::shared_ptr<SessionMaker> syslog) { impl_->syslog_ = std::move(syslog); }
+void Listener::speak_syslog(std::shared_ptr<SyslogReceiver> syslog) { impl_->syslog_ = std::move(syslog); }
 
 void Listener::speak_kafka(std::shared_ptr<SessionMaker> kafka) { impl_->kafka_ = std::move(kafka); }
 
@@ -522,25 +505,19 @@ void Listener::close_to_strangers(Door door) {
   impl_->doorkeeper_->tell_missing_names(
       [&handler = impl_->handler_](const std::string& name) { handler.on_missing_name(name); });
   impl_->door_ = std::move(door);
+  impl_->table_->require_logins();
 }
 
 void Listener::show_certificate(std::shared_ptr<const access::GivenCertificate> certificate) {
   impl_->doorkeeper_->show_certificate(std::move(certificate));
 }
 
-const RecentLogins& Listener::principals() const { return impl_->principals_; }
+const RecentLogins& Listener::principals() const { return impl_->table_->principals(); }
 
 void Listener::close_to_former(const access::Keyring& keyring) {
-  std::vector<std::function<void()>> all;  // closing gives the place back
-  for (const auto& [number, place] : impl_->places_) {
-    const auto is_out = [&keyring](const RecentLogins::Principal& principal) {
-      return principal.secret && !keyring.still_accepts(*principal.secret, principal.name);
-    };
-    const bool is_former = place.secret && keyring.find(*place.secret) == nullptr;
-    if (is_former || std::ranges::any_of(place.principals, is_out))
-      all.push_back(place.dismiss ? place.dismiss : place.close);
-  }
-  for (const auto& close_it : all) close_it();
+  impl_->table_->close_former(keyring);
+  if (!keyring.knows_revoked()) return;
+  for (const auto& [number, session] : std::exchange(impl_->awaiting_revocations_, {})) session->start();
 }
 
 void Listener::start() {
@@ -550,11 +527,35 @@ void Listener::start() {
 }
 
 void Listener::stop() { impl_->close(); }
+
+// A sender that notices the end of its silent connection keeps its first record for another member.
 void Listener::say_goodbye() {
-  for (const auto& maker : {impl_->http_, impl_->http2_, impl_->syslog_, impl_->kafka_})
-    if (maker) maker->stop();
+  impl_->say_goodbye_to_clients();
+  impl_->table_->close_silent();
+  if (impl_->syslog_) impl_->syslog_->stop();
 }
-void Listener::close_connections() { impl_->close_connections(); }
+
+void Listener::close_connections() { impl_->table_->close_all(); }
+
+// Each turn of the event loop looks at all sockets, so this takes microseconds unless there is work to do.
+asio::awaitable<void> Listener::greet_waiting() {
+  const auto executor = impl_->acceptor_.get_executor();
+  for (int round = 0; round < accept_rounds_max && impl_->accept_waiting(); ++round)
+    co_await asio::post(executor, asio::use_awaitable);
+  // The first turn delivers a connection that the accept loop has already taken.
+  for (int round = 0; round == 0 || (round < greeting_rounds && impl_->being_greeted_ > 0); ++round)
+    co_await asio::post(executor, asio::use_awaitable);
+}
+
+void Listener::stop_after_waiting() {
+  impl_->accept_waiting();
+  stop();
+}
+
+void Listener::dismiss_clients() {
+  impl_->say_goodbye_to_clients();
+  spawn(impl_->acceptor_.get_executor(), impl_, &Impl::close_clients, "closing the clients' connections");
+}
 
 asio::ip::address Listener::address() const {
   std::error_code ignored;
@@ -566,10 +567,10 @@ std::uint16_t Listener::port() const {
   return impl_->acceptor_.local_endpoint(ignored).port();
 }
 
-std::size_t Listener::connections() const { return impl_->places_.size(); }
+std::size_t Listener::connections() const { return impl_->table_->size(); }
 Listener::Use Listener::use() const {
-  return {impl_->limits_.connections_max, impl_->users_.largest().name, impl_->evicted_,
-          impl_->last_evicted_};
+  return {impl_->limits_.connections_max, impl_->table_->largest_user(), impl_->table_->evicted(),
+          impl_->table_->last_evicted()};
 }
 
 std::uint64_t Listener::accepted() const { return impl_->accepted_; }

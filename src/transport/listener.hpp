@@ -6,7 +6,9 @@
 // Threads: the I/O thread.
 #pragma once
 
+#include <asio/awaitable.hpp>
 #include <asio/io_context.hpp>
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -20,8 +22,12 @@
 #include "transport/network.hpp"
 #include "transport/recent_logins.hpp"
 #include "transport/session.hpp"
+#include "transport/syslog_receiver.hpp"
 
 namespace bellwether::transport {
+
+// A node that stops leaves its clients this time to read their last responses.
+constexpr std::chrono::milliseconds last_answers_within{50};
 
 struct Door {
   std::shared_ptr<const access::Keyring> keyring;
@@ -42,7 +48,7 @@ class Listener {
   // Else they are refused; before start().
   void speak_http(std::shared_ptr<SessionMaker> http);
   void speak_http2(std::shared_ptr<SessionMaker> http2);
-  void speak_syslog(std::shared_ptr<SessionMaker> syslog);
+  void speak_syslog(std::shared_ptr<SyslogReceiver> syslog);
   void speak_kafka(std::shared_ptr<SessionMaker> kafka);
   // DNS has no login, so its sessions decide by the client's address whom they answer.
   void speak_dns(std::shared_ptr<SessionMaker> dns);
@@ -55,12 +61,18 @@ class Listener {
   void show_certificate(std::shared_ptr<const access::GivenCertificate> certificate);
   const RecentLogins& principals() const;  // of a closed node
   // Closes the connections that the keyring no longer accepts, after a change of the secrets, of the revocations, or of
-  // the identity providers and their keys.
+  // the identity providers and their keys. Once the revocations are known, it starts the syslog sessions that have waited for them.
   void close_to_former(const access::Keyring& keyring);
   void start();
   void stop();         // accepts nothing more; open connections go on
   void say_goodbye();  // the node ends soon: see SessionMaker::stop()
   void close_connections();
+  // Accepts the connections that wait in the kernel, and lets those whose first bytes have arrived become sessions.
+  asio::awaitable<void> greet_waiting();
+  // Stops like stop(), which would reset the connections that wait in the kernel, but accepts the first of them before.
+  void stop_after_waiting();
+  // Says goodbye to all clients but syslog's senders, and closes their connections a moment later.
+  void dismiss_clients();
   asio::ip::address address() const;
   std::uint16_t port() const;
   struct Use {

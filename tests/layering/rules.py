@@ -50,7 +50,7 @@ FRONT_ENDS = {
     "api/problems": {"base", "metrics", "protocol", "state", "settings", "service", "api/catalog", "api/consul"},
     "api/grpc": {"base", "transport", "tracing"},
     "api/etcd": {"base", "access", "protocol", "state", "transport", "settings", "service", "api/http", "api/grpc"},
-    "api/syslog": {"base", "protocol", "transport", "service"},
+    "api/syslog": {"base", "access", "protocol", "transport", "service"},
     "api/kafka": {"base", "access", "protocol", "state", "records", "transport", "service"},
 }
 MAY_INCLUDE |= FRONT_ENDS

@@ -5,7 +5,6 @@
 
 #include "api/dns/answer.hpp"
 #include "api/dns/tcp_session.hpp"
-#include "api/dns/udp_port.hpp"
 #include "base/random_name.hpp"
 
 namespace bellwether::dns {
@@ -23,8 +22,9 @@ std::shared_ptr<transport::Session> Server::make(transport::Stream stream, trans
   return std::make_shared<TcpSession>(shared_from_this(), std::move(stream), std::move(memory));
 }
 
-std::error_code Server::open_udp(const asio::ip::address& address, std::uint16_t port) {
-  return serve_udp(shared_from_this(), executor_, {address, port});
+std::error_code Server::open_udp(const asio::ip::address& address, std::uint16_t port,
+                                 const OnBound& on_bound) {
+  return serve_udp(shared_from_this(), executor_, {address, port}, on_bound);
 }
 
 bool Server::serves(const asio::ip::address& client) const {

@@ -17,6 +17,7 @@
 #include "api/dns/message.hpp"
 #include "api/dns/recent_clients.hpp"
 #include "api/dns/responder.hpp"
+#include "api/dns/udp_port.hpp"
 #include "api/dns/zone_cache.hpp"
 #include "base/step_name.hpp"
 #include "transport/network.hpp"
@@ -40,7 +41,7 @@ class Server : public Responder, public transport::SessionMaker, public std::ena
   std::shared_ptr<transport::Session> make(transport::Stream stream, transport::Standing standing,
                                            std::shared_ptr<transport::MemoryBudget> memory) override;
   // Serves the port for as long as the executor runs.
-  std::error_code open_udp(const asio::ip::address& address, std::uint16_t port);
+  std::error_code open_udp(const asio::ip::address& address, std::uint16_t port, const OnBound& on_bound);
 
   bool serves(const asio::ip::address& client) const override;
   // A response may have to wait for a leader or a lookup.

@@ -117,7 +117,7 @@ asio::awaitable<void> answer_datagrams(std::shared_ptr<Responder> server,
 }  // namespace
 
 std::error_code serve_udp(std::shared_ptr<Responder> server, const asio::any_io_executor& executor,
-                          const udp::endpoint& endpoint) {
+                          const udp::endpoint& endpoint, const OnBound& on_bound) {
   udp::socket socket(executor);
   std::error_code error = transport::open_close_on_exec(socket, endpoint.protocol());
   if (error) return error;
@@ -127,6 +127,7 @@ std::error_code serve_udp(std::shared_ptr<Responder> server, const asio::any_io_
                    is_v4 ? IP_PKTINFO : IPV6_RECVPKTINFO, &on, sizeof on) != 0)
     return {errno, std::system_category()};
   socket.bind(endpoint, error);
+  if (!error && on_bound) on_bound(socket);
   if (!error)
     transport::start_coroutine(
         executor, answer_datagrams(std::move(server), std::make_shared<udp::socket>(std::move(socket))));

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <asio/ip/udp.hpp>
+#include <functional>
 #include <memory>
 #include <system_error>
 
@@ -11,7 +12,10 @@
 
 namespace bellwether::dns {
 
+// Gets the socket once it is bound, so that another protocol can share the port.
+using OnBound = std::function<void(asio::ip::udp::socket& socket)>;
+
 std::error_code serve_udp(std::shared_ptr<Responder> server, const asio::any_io_executor& executor,
-                          const asio::ip::udp::endpoint& endpoint);
+                          const asio::ip::udp::endpoint& endpoint, const OnBound& on_bound = {});
 
 }  // namespace bellwether::dns

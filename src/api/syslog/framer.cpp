@@ -54,12 +54,6 @@ class LineEnds {
   std::size_t nul_;
 };
 
-std::string_view without_line_break(std::string_view record) {
-  if (record.ends_with('\n') || record.ends_with('\0')) record.remove_suffix(1);
-  if (record.ends_with('\r')) record.remove_suffix(1);
-  return record;
-}
-
 }  // namespace
 
 void Framer::feed(std::string_view bytes, Records& out) {

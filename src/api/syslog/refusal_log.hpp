@@ -5,7 +5,9 @@
 
 #include <chrono>
 #include <map>
+#include <optional>
 #include <string>
+#include <utility>
 
 #include "service/service.hpp"
 
@@ -18,11 +20,13 @@ class RefusalLog {
   explicit RefusalLog(service::Service& service) : service_(service) {}
 
   // `sender` is the address without the port, which changes with each connection; `what` goes on behind it.
-  void say(const std::string& sender, const std::string& what, Time now);
+  // A loss has its own minute for each reason, so that a line about a retry never hides it.
+  void say(const std::string& sender, const std::string& what, Time now, std::optional<ErrorCode> loss = {});
 
  private:
   service::Service& service_;
-  std::map<std::string, Time> said_;  // when each sender was named last
+  // The map says when each sender was last named.
+  std::map<std::pair<std::string, std::optional<ErrorCode>>, Time> said_;
 };
 
 }  // namespace bellwether::syslog

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <asio/buffer.hpp>
+#include <asio/post.hpp>
 #include <asio/steady_timer.hpp>
 #include <optional>
 #include <string>
@@ -11,7 +12,10 @@
 
 #include "api/syslog/limits.hpp"
 #include "base/step_name.hpp"
+#include "base/wall_clock.hpp"
 #include "service/topic_service.hpp"
+#include "transport/refusal.hpp"
+#include "transport/reset_on_close.hpp"
 #include "transport/socket_options.hpp"
 
 namespace bellwether::syslog {
@@ -24,67 +28,118 @@ using transport::Deadline;
 
 const StepName syslog_step("syslog");
 
-// Sent again it would be refused again.
-bool is_final(ErrorCode code) {
-  return code == ErrorCode::bad_packet || code == ErrorCode::too_large || code == ErrorCode::refused ||
-         code == ErrorCode::removed;
-}
-
-// Empty if the connection is gone already.
-std::string address_of(const asio::ip::tcp::socket& socket) {
-  std::error_code error;
-  const auto endpoint = socket.remote_endpoint(error);
-  return error ? std::string() : endpoint.address().to_string();
-}
-
 }  // namespace
 
 Session::Session(transport::Stream stream, const transport::Standing& standing, Service& service,
-                 std::string log, std::shared_ptr<transport::Semaphore> places,
-                 std::shared_ptr<RefusalLog> refusals, const transport::ConnectionLimits& limits)
+                 std::string log, std::shared_ptr<Sessions> all, const transport::ConnectionLimits& limits)
     : socket_(std::move(stream)),
-      sender_(address_of(socket_.socket())),
+      sender_(transport::peer_address(socket_).to_string()),
       grant_(standing.grant ? std::make_shared<const access::Grant>(*standing.grant) : nullptr),
       service_(service),
       log_(std::move(log)),
-      places_(std::move(places)),
-      refusals_(std::move(refusals)),
+      all_(std::move(all)),
       limits_(limits),
-      wakeup_(socket_.get_executor()) {}
+      wakeup_(socket_.get_executor()) {
+  transport::set_stream_options(socket_.socket());
+  all_->open.insert(this);
+  follow_phase();
+}
+
+Session::~Session() { all_->open.erase(this); }
 
 void Session::start() {
-  transport::set_stream_options(socket_.socket());
+  if (all_->phase == Phase::stopped) return drop(ErrorCode::leaving, "this node is stopping");
   const auto executor = socket_.get_executor();
   transport::spawn(executor, shared_from_this(), &Session::run, "a syslog session");
 }
 
+// ---- the end
+
+// The listener has only these two reasons to call this function.
 void Session::close() {
-  if (!std::exchange(is_open_, false)) return;
+  if (grant_ && grant_->has_ended(wall_clock_ms()))
+    return drop(ErrorCode::refused, "its certificate or token has expired");
+  drop(ErrorCode::busy, "this node has reached its connection limit");
+}
+
+void Session::dismiss() { drop(ErrorCode::refused, "its certificate or token is no longer accepted"); }
+
+void Session::drop(ErrorCode code, const std::string& why) {
+  const Unstored lost = abandon();
+  if (!lost.is_empty())
+    refuse(code, "the connection is closed, and " + lost.text() + " are lost: " + why, true);
+}
+
+Unstored Session::abandon() {
+  if (!std::exchange(is_open_, false)) return {};
+  Unstored lost = std::exchange(in_hand_, {});
+  lost.unread_bytes = framer_.held_bytes() + unread_bytes();
+  close_socket();
+  wakeup_.notify();
+  all_->open.erase(this);
+  place.reset();
+  return lost;
+}
+
+void Session::close_socket() {
+  if (!has_sender_closed_) transport::reset_on_close(socket_.socket());
   std::error_code ignored;
   socket_.close(ignored);
-  wakeup_.notify();
-  place.reset();
 }
+
+// With TLS the socket's bytes may be a mere goodbye, and OpenSSL may hold records that the socket no longer has.
+std::size_t Session::unread_bytes() {
+  if (!socket_.is_open()) return 0;
+  std::error_code ignored;
+  std::size_t in_socket = socket_.socket().available(ignored);
+  if (socket_.tls() != nullptr)
+    in_socket = socket_.tls()->peek().bytes > 0 ? std::max<std::size_t>(in_socket, 1) : 0;
+  return socket_.seen().size() + in_socket;
+}
+
+bool Session::has_read_last_bytes() { return all_->phase == Phase::ending && unread_bytes() == 0; }
+
+// The end is sent without TLS's close_notify. rsyslog peeks at its socket before it writes, and takes any byte there
+// as a sign that the connection is alive.
+void Session::follow_phase() {
+  std::error_code ignored;
+  if (all_->phase == Phase::draining)
+    socket_.socket().shutdown(transport::Stream::Socket::shutdown_send, ignored);
+  if (all_->phase == Phase::ending) socket_.cancel(ignored);
+}
+
+// ---- bytes come in
 
 asio::awaitable<void> Session::run() {
   for (bool goes_on = true; goes_on;) {
-    co_await wait_for_bytes();
-    const transport::Semaphore::Permit permit = places_->acquire(1, [this] { wakeup_.notify(); });
+    if (all_->phase < Phase::ending) co_await wait_for_bytes();
+    const std::size_t bytes_max =
+        all_->phase == Phase::running ? limits::read_bytes : limits::drain_read_bytes;
+    const transport::Semaphore::Permit permit =
+        all_->places.acquire(bytes_max / limits::read_bytes, [this] { wakeup_.notify(); });
     while (is_open_ && !permit) co_await wakeup_.wait();
     if (!is_open_) break;
     syslog_step.begin();
     Records records;
-    goes_on = read(records) && !is_late_;
+    if (!has_read_last_bytes()) goes_on = read(records, bytes_max) && !is_late_;
+    // The socket is closed before its last records are stored, so that the sender writes nothing into it meanwhile.
+    if (has_read_last_bytes()) {
+      close_socket();
+      goes_on = false;
+    }
     if (!framer_.is_within_record() || records.count() > 0) waited_ = {};
     if (!goes_on) framer_.finish(records);  // Whatever was read is stored before the connection is closed.
     report_cut_records();
-    if (records.count() > 0) co_await store(std::move(records));
+    if (records.count() > 0) {
+      co_await store(std::move(records));
+    } else if (goes_on) {
+      // The next read may not have to wait, and a stream without records must not hold up the thread.
+      co_await asio::post(socket_.get_executor(), asio::use_awaitable);
+    }
     goes_on = goes_on && is_open_;
   }
-  close();
+  abandon();
 }
-
-// ---- bytes come in
 
 // Without a buffer: a connection that says nothing costs next to nothing. While this node does not read, since it has
 // nowhere to store what it has, a record's time stands still.
@@ -109,23 +164,24 @@ asio::awaitable<void> Session::wait_for_bytes() {
   }
 }
 
-bool Session::read(Records& records) {
-  std::string bytes(limits::read_bytes, '\0');
+bool Session::read(Records& records, std::size_t bytes_max) {
+  std::string bytes(bytes_max, '\0');
   std::error_code error;
   socket_.non_blocking(true, error);
   const std::size_t size = socket_.read_some(asio::buffer(bytes), error);
   framer_.feed(std::string_view(bytes).substr(0, size), records);
-  return !error || error == asio::error::would_block;
+  has_sender_closed_ = error && error != asio::error::would_block;
+  return !has_sender_closed_;
 }
 
 void Session::report_cut_records() {
   for (auto cut = framer_.take_cut(); cut > 0; --cut)
-    refuse(ErrorCode::too_large, "a record is longer than 64 KiB: its end is left out");
+    refuse(ErrorCode::too_large, "a record is longer than 64 KiB: its end is left out", true);
 }
 
-void Session::refuse(ErrorCode code, const std::string& what) {
+void Session::refuse(ErrorCode code, const std::string& what, bool is_loss) {
   service_.on_refused(Service::Speaker::syslog, code);
-  refusals_->say(sender_, what, Clock::now());
+  all_->refusals.say(sender_, what, Clock::now(), is_loss ? std::optional(code) : std::nullopt);
 }
 
 // ---- and are stored
@@ -133,19 +189,26 @@ void Session::refuse(ErrorCode code, const std::string& what) {
 asio::awaitable<void> Session::store(Records records) {
   AppendRequest request = records.take();
   request.to.log = log_;
+  in_hand_ = {.records = request.count};
   while (is_open_) {
     AppendRequest again = request;
     const Packet answer = co_await append(std::move(again));
     const auto* error = std::get_if<ErrorAnswer>(&answer);
-    if (error == nullptr || !is_open_) co_return;
+    if (error == nullptr || !is_open_) break;
+    in_hand_.last_error = error->message;
     const bool is_lost = is_final(error->code);
     refuse(error->code,
            error->message + (is_lost ? "; the received records are lost, and the connection is closed"
                                      : "; the received records are kept and retried, and this sender waits "
-                                       "until they are stored"));
-    if (is_lost) co_return close();
-    co_await pause();
+                                       "until they are stored"),
+           is_lost);
+    if (is_lost) {
+      abandon();
+    } else {
+      co_await pause();
+    }
   }
+  in_hand_ = {};
 }
 
 asio::awaitable<Packet> Session::append(AppendRequest request) {

@@ -17,7 +17,7 @@ inline std::vector<settings::HelpSection> help_sections() {
       {"Topics and retention",
        {"--retain-bytes", "--retain-age", "--replay-bytes", "--default-partitions", "--default-retention",
         "--default-retention-bytes", "--no-new-topics", "--rebalance-delay", "--consumer-session-timeout",
-        "--spread-consumers", "--syslog-topic"}},
+        "--spread-consumers", "--syslog-topic", "--syslog-udp"}},
       {"Continuous backup",
        {"--bucket", "--bucket-key", "--bucket-credentials", "--bucket-role", "--bucket-profile",
         "--bucket-region", "--bucket-history", "--bucket-verify-bytes"}},

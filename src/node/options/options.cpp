@@ -215,6 +215,9 @@ void define_access(std::vector<settings::Flag>& flags, Raw& raw) {
                    .help = "the topic for syslog messages that this node receives",
                    .reader = settings::into_log(raw.options.syslog_log),
                    .older_name = "--syslog-log"});
+  flags.push_back({.names = "--syslog-udp",
+                   .help = "also store syslog that arrives by UDP; with --secret, only from --syslog-from",
+                   .reader = settings::into_switch(raw.options.syslog_udp)});
   flags.push_back({.names = "--name",
                    .value = "HOST",
                    .help = "the node's display name, which clients may also use as its host name (default: "

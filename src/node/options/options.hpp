@@ -73,7 +73,8 @@ struct Options {
   std::vector<std::string> certificate_files;
   std::vector<transport::Network> syslog_from;  // these hosts send syslog without a login
   std::string syslog_log;                       // gets what comes by syslog; empty: `messages`
-  std::vector<std::string> names;               // others by which clients know this node
+  bool syslog_udp = false;
+  std::vector<std::string> names;  // others by which clients know this node
   bool no_new_logs = false;
   bool no_pacing = false;
   std::uint32_t default_partitions = 1;

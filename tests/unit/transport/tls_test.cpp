@@ -10,6 +10,7 @@
 #include "access/token.hpp"
 #include "base/wall_clock.hpp"
 #include "fixture.hpp"
+#include "open_sessions.hpp"
 #include "protocol/codec.hpp"
 #include "transport/credentials.hpp"
 #include "transport/log_in.hpp"
@@ -406,33 +407,6 @@ TEST_F(FullClosedListener, MakesRoomByTheStrangerWhoCameFirst) {
   EXPECT_TRUE(run_until_received(1));
   EXPECT_TRUE(idle.wait_for_end());
 }
-
-// Speaks syslog for as long as its sender wants.
-class OpenSession : public Session, public std::enable_shared_from_this<OpenSession> {
- public:
-  explicit OpenSession(Stream stream) : stream_(std::move(stream)) {}
-  void start() override { kept_ = shared_from_this(); }
-  void close() override {
-    std::error_code ignored;
-    stream_.close(ignored);
-    place.reset();
-    kept_.reset();
-  }
-
- private:
-  Stream stream_;
-  std::shared_ptr<OpenSession> kept_;
-};
-class OpenSessions : public SessionMaker {
- public:
-  std::shared_ptr<Session> make(Stream stream, Standing, std::shared_ptr<MemoryBudget>) override {
-    ++made;
-    last = std::make_shared<OpenSession>(std::move(stream));
-    return last;
-  }
-  int made = 0;
-  std::shared_ptr<Session> last;
-};
 
 TEST_F(FullClosedListener, MakesRoomByWhoeverSendsSyslogWithoutALogin) {
   const auto syslog = std::make_shared<OpenSessions>();

@@ -1,1 +1,1 @@
-bellwether_test(syslog_test SOURCES framer_test.cpp refusal_log_test.cpp session_test.cpp DEPENDS syslog)
+bellwether_test(syslog_test SOURCES framer_test.cpp refusal_log_test.cpp session_test.cpp udp_test.cpp DEPENDS syslog)

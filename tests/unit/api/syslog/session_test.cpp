@@ -1,6 +1,7 @@
 // Sessions at a node that answers what the test says, with a plain socket as the sender.
 #include "api/syslog/session.hpp"
 
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -19,6 +20,9 @@ namespace {
 
 using asio::ip::tcp;
 using std::chrono::milliseconds;
+using testing::AllOf;
+using testing::ElementsAre;
+using testing::HasSubstr;
 
 Packet error(ErrorCode code) {
   ErrorAnswer answer;
@@ -39,7 +43,10 @@ class SyslogSession : public testing::Test {
     return client;
   }
   Server& server() {
-    if (!server_) server_.emplace(service, log, limits, in_hand_max);
+    if (!server_) {
+      server_.emplace(service, io.get_executor(),
+                      Settings{log, {}, limits, in_hand_max, senders_close_within, drained_within});
+    }
     return *server_;
   }
   void TearDown() override {
@@ -50,14 +57,19 @@ class SyslogSession : public testing::Test {
     }));
   }
   void send(tcp::socket& client, std::string_view text) { asio::write(client, asio::buffer(text)); }
-  bool run(const std::function<bool()>& condition) {
-    const auto end = std::chrono::steady_clock::now() + milliseconds(20'000);
-    while (!condition()) {
-      if (std::chrono::steady_clock::now() > end) return false;
-      io.restart();
-      io.run_one_for(milliseconds(10));
-    }
-    return true;
+  bool run(const std::function<bool()>& condition) { return run_until(io, condition); }
+  void drain() {
+    transport::start_coroutine(io.get_executor(), server().drain(),
+                               [this](const auto&) { is_drained = true; });
+  }
+  bool sees_end(tcp::socket& client) {
+    client.non_blocking(true);
+    return run([&] {
+      char byte = 0;
+      std::error_code error;
+      client.read_some(asio::buffer(&byte, 1), error);
+      return error == asio::error::eof;
+    });
   }
   void run_for(milliseconds time) {
     io.restart();
@@ -74,6 +86,9 @@ class SyslogSession : public testing::Test {
   std::string log;
   transport::ConnectionLimits limits;
   std::size_t in_hand_max = 2;
+  milliseconds senders_close_within = std::chrono::hours(1);
+  milliseconds drained_within = std::chrono::hours(1);
+  bool is_drained = false;
   asio::io_context io{1};
   std::optional<Server> server_;
   std::vector<std::shared_ptr<transport::Session>> sessions;
@@ -192,6 +207,92 @@ TEST_F(SyslogSession, OnlySoManyHoldSomethingAndTheOthersHaveTheirTurn) {
   service.answer = Appended{0, 1};
   while (!service.answers.empty()) service.answer_next(Appended{0, 1});
   ASSERT_TRUE(wait_for_appends(4));
+}
+
+// A rolling restart once stored a fifth of the records whose senders had already finished.
+TEST_F(SyslogSession, ADrainAsksTheSendersToCloseAndStoresWhatTheySendUntilThen) {
+  service.answer = Appended{0, 1};
+  auto client = connect();
+  send(client, "<13>a\n");
+  drain();
+  ASSERT_TRUE(sees_end(client));
+  auto late = connect();
+  ASSERT_TRUE(sees_end(late));
+  send(client, "<13>b\n");
+  client.close();
+  ASSERT_TRUE(is_closed(0));
+  EXPECT_FALSE(is_drained);
+  send(late, "<13>c\n");
+  late.close();
+  ASSERT_TRUE(run([&] { return is_drained; }));
+  EXPECT_THAT(service.records(), ElementsAre("<13>a", "<13>b", "<13>c"));
+  EXPECT_THAT(service.refused, ElementsAre());
+  EXPECT_THAT(service.warnings, ElementsAre());
+}
+
+TEST_F(SyslogSession, ADrainStopsReadingASenderThatNeverClosesAndStoresWhatHasArrived) {
+  senders_close_within = milliseconds(0);
+  auto client = connect();
+  send(client, "<13>a\n");
+  ASSERT_TRUE(wait_for_appends(1));
+  send(client, "<13>b\n<13>unfinished");
+  drain();
+  ASSERT_TRUE(run([&] { return !service.warnings.empty(); }));
+  service.answer = Appended{0, 1};
+  service.answer_next(Appended{0, 1});
+  ASSERT_TRUE(run([&] { return is_drained; }));
+  EXPECT_THAT(service.records(), ElementsAre("<13>a", "<13>b", "<13>unfinished"));
+  EXPECT_THAT(service.warnings, ElementsAre(HasSubstr("still open, such as one from 127.0.0.1")));
+  // syslog-ng with TLS ignores the end of the stream, and once lost the record that it wrote after each restart.
+  std::error_code next_write;
+  client.write_some(asio::buffer("<13>c\n"), next_write);
+  EXPECT_TRUE(next_write);
+}
+
+TEST_F(SyslogSession, ADrainThatCannotStoreEndsAndSaysWhatItDropsAndWhy) {
+  senders_close_within = drained_within = milliseconds(0);
+  ErrorAnswer no_leader;
+  no_leader.code = ErrorCode::no_leader;
+  no_leader.message = "nobody leads";
+  auto client = connect();
+  send(client, "<13>a\n<13>b\n");
+  ASSERT_TRUE(wait_for_appends(1));
+  service.answer_next(no_leader);
+  ASSERT_TRUE(wait_for_appends(2));
+  send(client, "<13>c\n");
+  drain();
+  ASSERT_TRUE(run([&] { return is_drained; }));
+  EXPECT_THAT(service.refused, ElementsAre(ErrorCode::no_leader, ErrorCode::leaving));
+  EXPECT_THAT(service.warnings.back(), AllOf(HasSubstr("2 received records and about 6 unread bytes"),
+                                             HasSubstr("127.0.0.1: nobody leads")));
+}
+
+TEST_F(SyslogSession, AStoppedServerReportsTheSenderThatComesTooLate) {
+  server().stop();
+  tcp::acceptor acceptor(io, tcp::endpoint(asio::ip::address_v4::loopback(), 0));
+  tcp::socket client(io);
+  client.connect(acceptor.local_endpoint());
+  send(client, "<13>a\n");
+  server().make(acceptor.accept(), {}, nullptr)->start();
+  EXPECT_THAT(service.refused, ElementsAre(ErrorCode::leaving));
+  EXPECT_THAT(service.warnings, ElementsAre(HasSubstr("this node is stopping")));
+}
+
+TEST_F(SyslogSession, ClosingAConnectionIsReportedOnlyIfRecordsAreLost) {
+  auto idle = connect();
+  auto evicted = connect();
+  auto revoked = connect();
+  send(evicted, "<13>a\n");
+  ASSERT_TRUE(wait_for_appends(1));
+  service.answer_next(error(ErrorCode::busy));
+  ASSERT_TRUE(wait_for_appends(2));
+  send(revoked, "<13>b\n");
+  sessions[0]->close();
+  sessions[1]->close();
+  sessions[2]->dismiss();
+  EXPECT_THAT(service.refused, ElementsAre(ErrorCode::busy, ErrorCode::busy, ErrorCode::refused));
+  EXPECT_THAT(service.warnings, ElementsAre(HasSubstr("retried"), HasSubstr("connection limit"),
+                                            HasSubstr("no longer accepted")));
 }
 
 }  // namespace

@@ -43,6 +43,14 @@ class OptionsTest : public testing::Test {
       std::filesystem::temp_directory_path() / ("bellwether-options-" + std::to_string(::getpid()));
 };
 
+TEST_F(OptionsTest, SyslogByUdpIsOffUntilAFlagAVariableOrAFileTurnsItOn) {
+  EXPECT_FALSE(good({}).syslog_udp);
+  EXPECT_TRUE(good({"--syslog-udp"}).syslog_udp);
+  EXPECT_TRUE(good({"--config", file_with("syslog-udp = true\n")}).syslog_udp);
+  variables_ = {{"BELLWETHER_SYSLOG_UDP", "true"}};
+  EXPECT_TRUE(good({}).syslog_udp);
+}
+
 TEST_F(OptionsTest, TheDevVariableConfiguresAContainer) {
   variables_ = {{"BELLWETHER_DEV", "true"}, {"BELLWETHER_BIND", "0.0.0.0:7"}};
   EXPECT_TRUE(good({}).is_dev);
