@@ -389,7 +389,13 @@ void Node::begin_departure(Departure::Way way, service::ForwardedWrites& forward
   // hold up the leave itself.
   if (way == Departure::Way::leave && !engine_.replica().disk_stalled())
     write_membership(storage::Membership::leaving);
-  auto drain = [this] { return events_.drain_syslog([this] { announce_stop(); }); };
+  // The service ends before the clients' connections do, as in a stop without syslog. Otherwise a blocking query would get
+  // no response, and a client that waits for an etcd lock would lose its position. Appends still work after that.
+  auto announce = [this] {
+    service_.end();
+    announce_stop();
+  };
+  auto drain = [this, announce] { return events_.drain_syslog(announce); };
   departure_ =
       std::make_shared<Departure>(io_, identity_.id, engine_, service_.tails(), forwarded, std::move(drain),
                                   [this](Departure::Result result) { on_departed(result); });

@@ -17,7 +17,7 @@ struct SyslogDrain {
   transport::SyslogReceiver* receiver = nullptr;
   // A member that leaves still has work to do with the others, so it closes its port only for the sake of syslog.
   bool is_leaving = false;
-  // Tells the other members to stop naming this one to clients.
+  // Responds to the requests that wait, and tells the other members to stop naming this one to clients.
   std::function<void()> announce_stop;
 };
 

@@ -1,4 +1,6 @@
 """Syslog has no acknowledgements, so members must keep what has arrived while they start and stop."""
+import http.client
+import json
 import pathlib
 import re
 import signal
@@ -10,6 +12,7 @@ import urllib.request
 from case import ClusterTest
 from closed import Access, ctl
 from dns_cases import query
+from etcd_test import base64_of
 from harness import packets
 from harness.cluster import Node
 from harness.curl import curl
@@ -82,6 +85,52 @@ class SyslogAtAStop(SyslogTest):
         sender.close()
         self.assertEqual(0, leader.wait_for_exit())
         self.assertEqual([b"<13>first", b"<13>last"], self.stored(other, 2))
+
+    def test_leaves_no_waiting_client_without_a_response(self) -> None:
+        """A member with a syslog connection once cut off its blocking queries and watches."""
+        node = self.cluster.add_node()
+        sender = self.open_session(node)
+        blocked, watching = (http.client.HTTPConnection(node.address, timeout=30) for _ in range(2))
+        self.addCleanup(blocked.close)
+        self.addCleanup(watching.close)
+        index = curl(node, "/v1/kv/key").headers["x-consul-index"]
+        blocked.request("GET", f"/v1/kv/key?index={index}")
+        watching.request("POST", "/v3/watch", json.dumps({"create_request": {"key": base64_of("key")}}))
+        watch = watching.getresponse()
+        self.assertTrue(json.loads(watch.readline())["result"]["created"])
+        node.signal(signal.SIGTERM)
+        self.assertEqual(404, blocked.getresponse().status)
+        self.assertIn(b"server stopped", watch.read())
+        sender.sendall(b"<13>last\n")
+        sender.close()
+        self.assertEqual(0, node.wait_for_exit())
+        node.start()
+        self.assertEqual([b"<13>first", b"<13>last"], self.stored(node, 2))
+
+    def test_costs_no_client_its_position_at_a_lock(self) -> None:
+        """The only member once closed the waiting clients' connections, and then deleted their keys."""
+        node = self.cluster.add_node()
+        sender = self.open_session(node)
+
+        def call(path: str, **fields: object) -> dict[str, str]:
+            return dict(curl(node, path, "--data", json.dumps(fields)).json())
+
+        def count_candidates() -> str:
+            return call("/v3/kv/range", key=base64_of("lock/"), range_end=base64_of("lock0"))["count"]
+
+        holder, waiter = (call("/v3/lease/grant", TTL=600)["ID"] for _ in range(2))
+        call("/v3/lock/lock", name=base64_of("lock"), lease=holder)
+        waiting = http.client.HTTPConnection(node.address, timeout=30)
+        self.addCleanup(waiting.close)
+        waiting.request("POST", "/v3/lock/lock", json.dumps({"name": base64_of("lock"), "lease": waiter}))
+        until(lambda: count_candidates() == "2", "the call waits for the lock")
+        node.signal(signal.SIGTERM)
+        self.assertIn(b"server stopped", waiting.getresponse().read())
+        sender.close()
+        self.assertEqual(0, node.wait_for_exit())
+        node.start()
+        self.cluster.wait_until_serving()
+        self.assertEqual("2", count_candidates())
 
     def test_without_a_majority_is_dropped_and_logged(self) -> None:
         self.cluster.start(2)
