@@ -71,6 +71,8 @@ replication::Options core_options(const Options& options, const storage::Identit
   return core;
 }
 
+asio::awaitable<void> drain_nothing() { co_return; }
+
 std::unique_ptr<Printer> printer_for(const Options& options) {
   if (options.quiet) return nullptr;
   return std::make_unique<Printer>(STDOUT_FILENO, [](std::uint64_t skipped) {
@@ -395,7 +397,8 @@ void Node::begin_departure(Departure::Way way, service::ForwardedWrites& forward
     service_.end();
     announce_stop();
   };
-  auto drain = [this, announce] { return events_.drain_syslog(announce); };
+  // A node with --dev is about to remove its data, so it has no reason to wait for syslog's senders.
+  auto drain = [this, announce] { return is_dev_ ? drain_nothing() : events_.drain_syslog(announce); };
   departure_ =
       std::make_shared<Departure>(io_, identity_.id, engine_, service_.tails(), forwarded, std::move(drain),
                                   [this](Departure::Result result) { on_departed(result); });

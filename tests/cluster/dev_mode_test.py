@@ -1,5 +1,6 @@
 """bellwether-node --dev (docs/testing-applications.md)."""
 import os
+import socket
 import subprocess
 import urllib.request
 
@@ -28,8 +29,8 @@ class DevMode(ClusterTest):
         self.temporary = self.cluster.directory / "temporary"
         self.temporary.mkdir()
 
-    def start(self, **variables: str) -> "subprocess.Popen[bytes]":
-        node = processes.start([self.cluster.program("bellwether-node"), "--dev", "--myport", "0"],
+    def start(self, *flags: str, **variables: str) -> "subprocess.Popen[bytes]":
+        node = processes.start([self.cluster.program("bellwether-node"), "--dev", "--myport", "0", *flags],
                                env={**os.environ, "TMPDIR": str(self.temporary), **variables},
                                stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, cwd=self.temporary)
         self.enterContext(node)
@@ -60,6 +61,19 @@ class DevMode(ClusterTest):
         with Connection(mapped.port) as kafka:
             (broker,) = kafka.ask(METADATA, 12, topics=[])["brokers"]
         self.assertEqual(("localhost", mapped.port), (broker["host"], broker["port"]))
+
+    def test_its_stop_waits_for_no_sender_of_syslog(self) -> None:
+        """An open SysLogHandler once added 2.5 s to each test, for records that were removed with the data."""
+        log = self.cluster.directory / "dev.log"
+        node = self.start("--log-file", str(log))
+        address = address_of(node)
+        sender = self.enterContext(socket.create_connection(("127.0.0.1", int(address.split(":")[1])), timeout=30))
+        sender.sendall(b"<13>first\n")
+        until(lambda: b"<13>first" in HTTP.open(f"http://{address}/v1/messages").read(), "the record is stored")
+        node.terminate()
+        self.assertEqual(0, node.wait(60))
+        self.assertIn("the temporary data is removed", log.read_text())
+        self.assertNotIn("stops reading syslog", log.read_text())
 
     def test_admits_no_other_node(self) -> None:
         joiner = self.cluster.new_node().start("--clusterip", address_of(self.start()))
