@@ -42,6 +42,8 @@ asio::awaitable<void> Departure::run(Way way) {
   co_await finish_forwarded_writes();
   // A leader stores nothing after stop_serving(), so the only voter has to store its syslog first.
   if (!can_be_missed()) {
+    // Clients cannot renew their leases while the port is closed, and have no other member to turn to.
+    engine_.step()->stop_lease_clock();
     tails_.end_all("leaving");
     co_await drain_();
   }

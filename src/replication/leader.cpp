@@ -303,7 +303,8 @@ bool Leader::may_use(const state::Producers& producers, ProducerId producer, con
 
 // SE3: not before an own entry is decided.
 bool Leader::may_end_sessions() const {
-  return !core_.bully.is_suspended() && !is_handing_over() && core_.log.decided() >= start_;
+  return !core_.bully.is_suspended() && !is_handing_over() && !is_lease_clock_stopped_ &&
+         core_.log.decided() >= start_;
 }
 
 // While renewals wait for a large command, others wait behind them at the members, so that time does not count (SE2).

@@ -96,6 +96,7 @@ class Leader {
   // The leader has lost its role. It answers whom it can, and returns the readers, who have to ask the next leader.
   std::vector<Reader> step_down();
 
+  void stop_lease_clock() { is_lease_clock_stopped_ = true; }
   bool is_handing_over() const { return hand_over_.is_under_way(); }
   // S5: false if this node is out of room, or so many voters are that the others are no majority.
   bool has_room_for_messages() const;
@@ -206,6 +207,7 @@ class Leader {
   ConfirmedQuestions questions_{core_, deadlines_};
   // The time of some sessions or lock delays is over, and their ends wait for the store at the end of the log.
   bool are_ends_due_ = false;
+  bool is_lease_clock_stopped_ = false;
   // For how many rounds a member has been stuck with a promise to a candidate that is gone (E14).
   std::map<NodeId, std::uint64_t> stuck_rounds_;
 };

@@ -224,6 +224,10 @@ void Replica::forget(RequestId request) {
   if (impl_->leader) impl_->leader->forget(request);
 }
 
+void Replica::stop_lease_clock() {
+  if (impl_->leader) impl_->leader->stop_lease_clock();
+}
+
 // Requests that wait outside of the log would otherwise be taken later, when this node no longer serves (P8).
 // A pending removal stays, because a leader that is leaving still removes members.
 void Replica::stop_serving() {

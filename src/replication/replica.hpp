@@ -117,6 +117,8 @@ class Replica {
   // Gives up a read, a change of leader or an append that looks impossible, whose asker is gone. An answer to
   // anything else still comes: ignore it.
   void forget(RequestId request);
+  // The leader's clients can no longer reach it, so it lets no session, lease or transaction expire from now on (SE2).
+  void stop_lease_clock();
   void stop_serving();  // this node is leaving: answers `leaving` from now on
   void give_up();       // this node stops: whoever still waits for a decision is answered `unknown` (L12)
 

@@ -30,6 +30,10 @@ def lines(some: list[bytes]) -> bytes:
     return b"".join(record + b"\n" for record in some)
 
 
+def call_etcd(node: Node, path: str, **fields: object) -> dict[str, str]:
+    return dict(curl(node, path, "--data", json.dumps(fields)).json())
+
+
 class SyslogTest(ClusterTest):
     def connect(self, node: Node) -> socket.socket:
         return self.enterContext(socket.create_connection(("127.0.0.1", node.port), timeout=30))
@@ -112,14 +116,11 @@ class SyslogAtAStop(SyslogTest):
         node = self.cluster.add_node()
         sender = self.open_session(node)
 
-        def call(path: str, **fields: object) -> dict[str, str]:
-            return dict(curl(node, path, "--data", json.dumps(fields)).json())
-
         def count_candidates() -> str:
-            return call("/v3/kv/range", key=base64_of("lock/"), range_end=base64_of("lock0"))["count"]
+            return call_etcd(node, "/v3/kv/range", key=base64_of("lock/"), range_end=base64_of("lock0"))["count"]
 
-        holder, waiter = (call("/v3/lease/grant", TTL=600)["ID"] for _ in range(2))
-        call("/v3/lock/lock", name=base64_of("lock"), lease=holder)
+        holder, waiter = (call_etcd(node, "/v3/lease/grant", TTL=600)["ID"] for _ in range(2))
+        call_etcd(node, "/v3/lock/lock", name=base64_of("lock"), lease=holder)
         waiting = http.client.HTTPConnection(node.address, timeout=30)
         self.addCleanup(waiting.close)
         waiting.request("POST", "/v3/lock/lock", json.dumps({"name": base64_of("lock"), "lease": waiter}))
@@ -131,6 +132,17 @@ class SyslogAtAStop(SyslogTest):
         node.start()
         self.cluster.wait_until_serving()
         self.assertEqual("2", count_candidates())
+
+    def test_lets_no_lease_expire_at_the_only_member(self) -> None:
+        """Such a member once ended short leases while it waited for a sender, although its port was closed."""
+        node = self.cluster.add_node()
+        self.open_session(node)
+        lease = call_etcd(node, "/v3/lease/grant", TTL=2)["ID"]
+        node.stop()
+        self.assertIn("stops reading syslog", node.said())
+        node.start()
+        self.cluster.wait_until_serving()
+        self.assertEqual("2", call_etcd(node, "/v3/lease/timetolive", ID=lease).get("grantedTTL"))
 
     def test_without_a_majority_is_dropped_and_logged(self) -> None:
         self.cluster.start(2)
