@@ -261,6 +261,9 @@ bool Catalogue::judge(Log& log, Arrival& arrival, Scope scope) {
       open_same(seen.path, listed, &info).and_then([&](std::unique_ptr<OpenFile> file) {
         return Candidate::of(std::move(file), info);
       });
+  // The skipped file may have been overwritten since the listing, or have lost its inode number to this one.
+  if (candidate && arrival.skipped != nullptr && !fits(candidate->file(), arrival.skipped->record.content).value_or(true))
+    retire(*std::exchange(arrival.skipped, nullptr), Fate::deleted);
   Result<Facts> facts =
       candidate ? facts_of(log, arrival, *candidate, scope) : tl::unexpected(candidate.error());
   if (!facts) {
@@ -476,9 +479,11 @@ Followed* Catalogue::find_near(Log& log, const Seen& seen, std::uint32_t key) {
 // An edit makes a finished file look new, so the file goes after the last older one, wherever that stands.
 void Catalogue::insert_by_age(Log& log, std::unique_ptr<Followed> file) {
   const auto older = std::find_if(log.files.rbegin(), log.files.rend(), [&](const auto& each) {
-    return !each->record.is_ignored && !each->is_gone && each->info.modified_ns <= file->info.modified_ns;
+    return !each->record.is_ignored && !each->is_gone && each->info.modified_ns != 0 && each->info.modified_ns <= file->info.modified_ns;
   });
-  log.files.insert(older.base(), std::move(file));
+  // A file that this run has not found has no time, and stays in front.
+  const auto has_time = [](const auto& each) { return each->info.modified_ns != 0; };
+  log.files.insert(std::find_if(older.base(), log.files.end(), has_time), std::move(file));
 }
 
 }  // namespace bellwether::producer::files

@@ -65,7 +65,9 @@ void add_facts_of_log(const Log& log, const Seen& seen, bool is_of_live_log, Fac
   facts.may_have_rotated = seen.rotated_from.empty() || is_of_live_log;
   if (const auto changed_ns = change_of_empty_log(log, seen.rotated_from, unmoved)) {
     // An empty log may have been filled, copied and truncated unnoticed, and then it is newer than the copy.
-    const auto made_ns = std::max(seen.info.modified_ns, static_cast<std::int64_t>(seen.info.born_ns));
+    // A log without a record may also be new, and its logger may have gone on in the renamed file.
+    const auto born_ns = static_cast<std::int64_t>(seen.info.born_ns);
+    const auto made_ns = unmoved == nullptr && born_ns != 0 ? born_ns : std::max(seen.info.modified_ns, born_ns);
     facts.is_beside_empty_log = facts.may_have_rotated;
     facts.may_have_rotated = facts.may_have_rotated && made_ns <= *changed_ns;
   } else if (unmoved != nullptr) {

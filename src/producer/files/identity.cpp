@@ -40,6 +40,10 @@ bool is_proof(const Facts& facts, const Match& match) {
       match.shared_bytes == facts.data_bytes)
     return true;
   if (!match.is_namesake) return false;
+  // A file that was compressed before it was shipped has come back.
+  if (match.source == Source::former && match.end == Match::End::same && facts.name != Name::log &&
+      (match.is_unfinished || (is_restored && match.was_log)))
+    return true;
   switch (match.source) {
     case Source::written:
       return match.is_contained ? !facts.predates_log : facts.name == Name::rotation;

@@ -262,8 +262,8 @@ class History {
           continue;
         }
         const std::ptrdiff_t position = positions_.extract(stored).mapped();
-        // Lines that come back from an archive are late.
-        if (file.was_decompressed) continue;
+        // Lines that come back from an archive or an editor are late.
+        if (file.was_rewritten) continue;
         ASSERT_FALSE(unwanted_.contains(line.text)) << line.text << " is older than the first start\n"
                                                     << report();
         if (follows_lost_file) continue;

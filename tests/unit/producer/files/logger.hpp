@@ -47,7 +47,7 @@ struct Generation {
   int number = 0;
   int opened_at = 0;
   bool is_destroyed = false;
-  bool was_decompressed = false;
+  bool was_rewritten = false;
   // The file has the name of an archive, and has not grown since the shipper saw it, or its log is new.
   bool may_be_skipped = false;
   std::optional<std::string> archive;
@@ -156,7 +156,7 @@ class Logger {
     if (is_busy() || file == nullptr || !may_edit() || files().exists(file->path)) return;
     if (style == Style::daily && file->path == rotated_name(day_)) return;
     const std::string name = file->path;
-    file->was_decompressed = is_editing_ = true;
+    file->was_rewritten = is_editing_ = true;
     later("create " + name, [=, this] { files().create(name); });
     for (std::size_t at = 0; at < file->archive->size(); at += 1100)
       later("decompress " + name, [=, this] { files().append(name, file->archive->substr(at, 1100)); });
@@ -174,7 +174,7 @@ class Logger {
     const std::string line = file->lines[world_.pick(static_cast<int>(file->lines.size()))].text + "\n";
     std::string text = files().text(file->path);
     if (const auto at = text.find(line); at != std::string::npos) text.erase(at, line.size());
-    is_editing_ = true;
+    file->was_rewritten = is_editing_ = true;
     later("write the edited " + file->path, [=, this] { files().append(file->path + "~sed", text); });
     later("replace " + file->path,
           [=, this] { files().rename(file->path + "~sed", file->path), destroy(*file); });
@@ -208,7 +208,7 @@ class Logger {
   // A new file with the number of a former one is either an edit or a rotation that the shipper has missed. It
   // can tell only if the log has not changed its file meanwhile.
   bool may_edit() const { return is_seen() && (has_unique_names() || is_anchored()); }
-  bool has_unique_names() const { return is_dated() && header.empty(); }
+  bool has_unique_names() const { return is_dated() && header.empty() && world_.files.has_birth_times; }
   bool is_opening_seen() const { return generations.back().opened_at <= world_.seen_until; }
   bool has_seen_lines() const {
     return !is_blank() && generations.back().lines.front().written_at <= world_.seen_until;
@@ -216,12 +216,11 @@ class Logger {
   // Returns true if the shipper can tell this log's files even if it has seen none of their lines.
   bool is_known_by_name() const {
     const auto is_kept = [&](const Generation& file) {
-      return !file.is_destroyed && !file.may_be_skipped && !file.lines.empty() &&
-             file.lines.front().written_at <= world_.seen_until && file.opened_at > world_.started_at;
+      if (file.is_destroyed || file.may_be_skipped || file.opened_at > world_.seen_until) return false;
+      return !is_named_like_rotation(path) || (file.opened_at > world_.started_at && !file.lines.empty() &&
+                                               file.lines.front().written_at <= world_.seen_until);
     };
-    if (world_.started_at == 0) return true;
-    return world_.files.has_birth_times &&
-           (!is_named_like_rotation(path) || std::ranges::any_of(generations, is_kept));
+    return world_.started_at == 0 || (world_.files.has_birth_times && std::ranges::any_of(generations, is_kept));
   }
   bool is_anchored() const {
     return has_seen_lines() || (is_open_ && is_blank() && world_.files.has_birth_times &&
