@@ -155,6 +155,30 @@ class ConsumerProtocol(BackupTest):
         member = self.consumer("old").wait_for(4)
         self.assertEqual(0, commit(self.kafka, log="orders", offset=2, version=9, **member.name))
 
+    def test_a_fenced_classic_member_cannot_commit_without_its_name_but_others_can(self) -> None:
+        """aiokafka committed its lost position with the generation -1 and no member id."""
+        self.start()
+        self.back_up()
+        requests = {"heartbeat": Member.heartbeat, "sync": lambda member: member.sync()["error"],
+                    "commit": lambda member: commit(member.kafka, log="orders", offset=5, **member.name)}
+        members = {group: Member(self.kafka, group, ["orders"]).join_alone() for group in requests}
+        self.leader.kill()
+        self.restore()
+        fenced, tool = self.connect(), self.connect()
+        for group, member in members.items():
+            member.kafka = fenced
+            self.assertEqual(UNKNOWN_MEMBER_ID, requests[group](member), group)
+        self.assertEqual(0, commit(fenced, "another", "orders", 1))
+        for group in members:
+            self.assertEqual(UNKNOWN_MEMBER_ID, commit(fenced, group, "orders", 5), group)
+            self.assertEqual({}, places(tool, group))
+            self.assertEqual(0, commit(tool, group, "orders", 1))
+            member = Member(fenced, group, ["orders"]).join_alone()
+            self.assertEqual(0, commit(fenced, log="orders", offset=2, **member.name))
+            self.assertEqual(UNKNOWN_MEMBER_ID, commit(tool, group, "orders", 3))
+            member.leave()
+            self.assertEqual(0, commit(tool, group, "orders", 3), "a refused tool is not fenced")
+
     @with_apache_kafka
     def test_the_tools_of_kafka_describe_reset_and_delete_a_group(self) -> None:
         def tool(name: str, words: str) -> str:

@@ -18,6 +18,7 @@
 #include "access/missing_credential.hpp"
 #include "api/kafka/client_software.hpp"
 #include "api/kafka/connection_note.hpp"
+#include "api/kafka/fenced_groups.hpp"
 #include "api/kafka/refused_batches.hpp"
 #include "api/kafka/wire.hpp"
 #include "base/bytes.hpp"
@@ -71,8 +72,7 @@ struct Client {
   std::weak_ptr<CommitQueue> commits;
   // At these times the client has last committed offsets for groups of which it is no member.
   std::map<std::string, std::chrono::steady_clock::time_point> commits_from_outside;
-  // A restored cluster has told this group's member that it is unknown, and the member has not joined again (GC4).
-  std::optional<std::pair<std::string, std::string>> fenced_member;
+  FencedGroups fenced_groups;
 
   // The first ShareFetch or ShareAcknowledge creates this state, and `on_closed` ends its sessions (QU9).
   std::shared_ptr<ShareWorker> worker;

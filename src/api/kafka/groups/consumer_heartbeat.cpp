@@ -106,11 +106,11 @@ class ConsumerHeartbeat : public std::enable_shared_from_this<ConsumerHeartbeat>
 
   // The errors about instance ids are fatal for a consumer, so a leader that was deposed must not give them (KA11).
   void respond(const service::TopicService::Leadership& leadership, ConsumerHeartbeatResponse response) {
-    auto& fenced = context_->client().fenced_member;
-    if (request_.member_epoch <= 0) {
-      fenced.reset();
-    } else if (is_of_restored_cluster_ && response.error_code == Code::unknown_member_id) {
-      fenced.emplace(request_.group_id, request_.member.member_id);
+    FencedGroups& fenced = context_->client().fenced_groups;
+    if (request_.member_epoch < 0 || (request_.is_join() && response.error_code == Code::none)) {
+      fenced.release(request_.group_id);
+    } else if (is_of_restored_cluster_) {
+      fenced.on_response(request_.group_id, request_.member.member_id, response.error_code);
     }
     if (response.error_code != Code::fenced_instance_id &&
         response.error_code != Code::unreleased_instance_id)

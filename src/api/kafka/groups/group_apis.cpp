@@ -117,10 +117,21 @@ void find_coordinator(const ContextPtr& context, FindCoordinatorRequest decoded)
   });
 }
 
-template <typename Response>
-PendingResponse<Response> pending_response(const ContextPtr& context) {
-  return {[context](Response response) { context->respond(std::move(response)); },
-          [context] { return context->is_gone(); }};
+// A restored cluster notes on the connection that the member is unknown, until a join has succeeded (GC4).
+template <typename Response, typename Request>
+PendingResponse<Response> pending_response(const ContextPtr& context, const Request& request,
+                                           const Coordinator& coordinator,
+                                           std::function<void(Response)> respond = {}) {
+  auto note_and_respond = [context, group_id = request.group_id, member_id = request.member.member_id,
+                           is_restored = coordinator.is_of_restored_cluster(),
+                           respond = std::move(respond)](Response response) {
+    FencedGroups& fenced = context->client().fenced_groups;
+    if (is_restored) fenced.on_response(group_id, member_id, response.error_code);
+    if (std::is_same_v<Response, JoinGroupResponse> && response.error_code == Code::none)
+      fenced.release(group_id);
+    respond ? respond(std::move(response)) : context->respond(std::move(response));
+  };
+  return {std::move(note_and_respond), [context] { return context->is_gone(); }};
 }
 
 // Returns the name of a topic of these partitions that the client may not read.
@@ -194,14 +205,16 @@ void join_group(const RuntimePtr& runtime, const ContextPtr& context, JoinGroupR
                        [context] { context->respond(JoinGroupResponse{Code::coordinator_not_available}); });
     if (may_use_group(context->grant(), group_store.find(request.group_id),
                       context->service().logs()->logs()))
-      return coordinator->join(group_store, request, pending_response<JoinGroupResponse>(context));
+      return coordinator->join(group_store, request,
+                               pending_response<JoinGroupResponse>(context, request, *coordinator));
     if (const auto topic =
             unreadable_among(*context, request.protocols, &JoinGroupRequest::Protocol::metadata))
       return context->respond(
           JoinGroupResponse{refuse_group(*context, request.group_id, *topic, "to which it subscribes")});
     coordinator->join(group_store, request,
-                      {std::bind_front(&respond_unless_foreign, context, request.group_id),
-                       [context] { return context->is_gone(); }});
+                      pending_response<JoinGroupResponse>(
+                          context, request, *coordinator,
+                          std::bind_front(&respond_unless_foreign, context, request.group_id)));
   });
 }
 
@@ -209,15 +222,19 @@ void sync_group(const RuntimePtr& runtime, const ContextPtr& context, SyncGroupR
   runtime->run([context, request = std::move(request)](Coordinator* coordinator, const auto& group_store) {
     const Code code = check_group_request(*context, request.group_id, coordinator);
     if (code != Code::none) return context->respond(SyncGroupResponse{code});
-    coordinator->sync(group_store, request, pending_response<SyncGroupResponse>(context));
+    coordinator->sync(group_store, request,
+                      pending_response<SyncGroupResponse>(context, request, *coordinator));
   });
 }
 
 void heartbeat(const RuntimePtr& runtime, const ContextPtr& context, HeartbeatRequest request) {
   runtime->run([context, request](Coordinator* coordinator, const auto& group_store) {
     const Code code = check_group_request(*context, request.group_id, coordinator);
-    context->respond(
-        HeartbeatResponse{code != Code::none ? code : coordinator->heartbeat(group_store, request)});
+    if (code != Code::none) return context->respond(HeartbeatResponse{code});
+    const Code result = coordinator->heartbeat(group_store, request);
+    if (coordinator->is_of_restored_cluster())
+      context->client().fenced_groups.on_response(request.group_id, request.member.member_id, result);
+    context->respond(HeartbeatResponse{result});
   });
 }
 
@@ -229,6 +246,7 @@ void leave_group(const RuntimePtr& runtime, const ContextPtr& context, LeaveGrou
     Code code = check(*context, request.group_id, coordinator, group_store);
     if (request.members.size() > limits::group_members_max) code = Code::invalid_request;
     if (code != Code::none) return context->respond(LeaveGroupResponse{code});
+    context->client().fenced_groups.release(request.group_id);
     coordinator->leave(group_store, request, [context](LeaveGroupResponse response) {
       context->respond(std::move(response), {.records = 1, .bytes = context->request_bytes()});
     });

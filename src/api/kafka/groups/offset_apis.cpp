@@ -273,12 +273,22 @@ Admitted admit(const TxnOffsetCommitRequest& request, Coordinator& coordinator,
   return fence;
 }
 
+// A consumer may learn from a commit that it is fenced. A transaction's commit comes over the producer's connection.
+template <typename Request>
+void note_refusal(const ContextPtr& context, const Request& request, Code code, bool is_restored) {
+  if (is_restored && std::is_same_v<Request, MergedCommit> && request.generation_id >= 0)
+    context->client().fenced_groups.on_response(request.group_id, request.member.member_id, code);
+}
+
 // The commit of a member of the consumer protocol takes turns with the group's writes (GC4, GC5).
 template <typename Request>
 void commit_in_turn(const ContextPtr& context, const std::shared_ptr<const Request>& request,
-                    ConsumerProtocolGroup& group, std::uint32_t epoch) {
-  auto then = [context, request, epoch](ConsumerProtocolGroup::Admission admission) {
+                    ConsumerProtocolGroup& group, const Coordinator& coordinator) {
+  auto then = [context, request, epoch = coordinator.epoch(),
+               is_restored =
+                   coordinator.is_of_restored_cluster()](ConsumerProtocolGroup::Admission admission) {
     Code code = admission.code;
+    note_refusal(context, *request, code, is_restored);
     if constexpr (std::is_same_v<Request, TxnOffsetCommitRequest>) {
       if (code == Code::stale_member_epoch) code = Code::illegal_generation;
     } else if (context->version().number < 9 && (code == Code::none || code == Code::stale_member_epoch)) {
@@ -314,9 +324,12 @@ void commit_offsets(const RuntimePtr& runtime, const ContextPtr& context,
         return refuse_commit(context, request, Code::group_id_not_found);
       ConsumerProtocolGroup* group = coordinator->find_consumer_group(groups, request->group_id);
       if (group != nullptr && request->generation_id >= 0)
-        return commit_in_turn(context, request, *group, coordinator->epoch());
+        return commit_in_turn(context, request, *group, *coordinator);
       const auto fence = admit(*request, *coordinator, groups);
-      if (!fence) return refuse_commit(context, request, fence.error());
+      if (!fence) {
+        note_refusal(context, *request, fence.error(), coordinator->is_of_restored_cluster());
+        return refuse_commit(context, request, fence.error());
+      }
       Committer committer;
       if (const auto* classic =
               dynamic_cast<const ClassicGroup*>(coordinator->find_loaded(request->group_id)))
@@ -329,9 +342,8 @@ void commit_offsets(const RuntimePtr& runtime, const ContextPtr& context,
 void queue_commit(const RuntimePtr& runtime, const ContextPtr& context, OffsetCommitRequest request) {
   if (exceeds_cluster_size(request.topics))
     return respond_to_commit(context, std::move(request), {}, Code::invalid_commit_offset_size);
-  // Java's fenced consumer forgets its epoch before its positions, which may belong to a log that a restore has lost.
-  if (const auto& fenced = context->client().fenced_member;
-      fenced && fenced->first == request.group_id && fenced->second == request.member.member_id)
+  // The positions of a fenced consumer may belong to a log that a restore has lost.
+  if (context->client().fenced_groups.contains(request.group_id))
     return respond_to_commit(context, std::move(request), {}, Code::unknown_member_id);
   auto queue = context->client().commits.lock();
   if (!queue) queue = std::make_shared<CommitQueue>(std::bind_front(&commit_offsets<MergedCommit>, runtime));
