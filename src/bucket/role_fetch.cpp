@@ -148,8 +148,13 @@ class RoleFetch {
     co_return std::move(response.body);
   }
 
+  // The agent of EKS Pod Identity explains a refusal in plain text. Only a refusal is shown whole, because any
+  // other body may be part of a key.
   std::string refusal_in(const transport::HttpResponse& response) const {
-    return "it answers " + std::to_string(response.status) + shown(words_in(response.body));
+    ServerWords words = words_in(response.body);
+    if (response.status >= 400 && words.code.empty() && words.message.empty())
+      words.message = settings::trimmed(response.body);
+    return "it answers " + std::to_string(response.status) + shown(words);
   }
 
   const asio::any_io_executor executor_;

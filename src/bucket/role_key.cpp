@@ -11,7 +11,7 @@ Result<AccessKey> RoleKey::get(const Fetch& fetch, const std::function<bool()>& 
     if (is_cancelled()) return failure(unavailable, "the request was cancelled");
     fetched_.wait_for(lock, cancellation_checked_every);
   }
-  if (!is_fetching_ && now_() >= next_fetch_) {
+  if (!is_fetching_ && (now_() >= next_fetch_ || (skips_pauses_ && !key_))) {
     is_fetching_ = true;
     lock.unlock();
     Result<AccessKey> key = fetch();
@@ -25,6 +25,11 @@ Result<AccessKey> RoleKey::get(const Fetch& fetch, const std::function<bool()>& 
   }
   if (key_) return *key_;
   return tl::unexpected(last_fetch_.error());
+}
+
+void RoleKey::skip_pauses() {
+  const std::scoped_lock lock(mutex_);
+  skips_pauses_ = true;
 }
 
 // Another thread may have replaced the key already. A source that has just failed keeps its pause.

@@ -29,6 +29,8 @@ class RoleKey {
   const RoleSource& source() const { return source_; }
   // Calls `fetch` if that is due. Fails with the last error of `fetch` unless there is a key that has not expired.
   Result<AccessKey> get(const Fetch& fetch, const std::function<bool()>& is_cancelled);
+  // Makes each get() without a usable key ask the source. A command has only a few attempts, and pauses between them itself.
+  void skip_pauses();
   // The bucket has refused this key as expired.
   void on_expired(const AccessKey& key);
   // Fails if the last fetch has failed, even if an earlier key still works.
@@ -43,6 +45,7 @@ class RoleKey {
   Result<void> last_fetch_;
   Time next_fetch_ = Time::min();
   bool is_fetching_ = false;
+  bool skips_pauses_ = false;
 };
 
 }  // namespace bellwether::bucket

@@ -13,6 +13,10 @@ tl::unexpected<Error> bad_role(const std::string& why) {
   return failure(std::errc::invalid_argument, "--bucket-role cannot work: " + why);
 }
 
+bool has_value(const settings::Environment& environment, const char* name, const char* value) {
+  return settings::lower_case(variable_among(environment, {name})) == value;
+}
+
 Result<transport::Url> role_url(const std::string& text, const std::string& variable) {
   auto url = transport::parse_url(text);
   if (!url) return bad_role("the URL in " + variable + " " + url.error());
@@ -38,7 +42,7 @@ Result<RoleSource> web_identity_source(const settings::Environment& environment,
   if (source.role_arn.empty()) return bad_role("AWS_WEB_IDENTITY_TOKEN_FILE needs AWS_ROLE_ARN");
   if (source.session_name.empty()) source.session_name = "bellwether";
   const std::string named = variable_among(environment, {"AWS_ENDPOINT_URL_STS", "AWS_ENDPOINT_URL"});
-  return role_url(named.empty() ? "https://" + aws_host("sts", region) : named,
+  return role_url(named.empty() ? "https://" + aws_host("sts", region, environment) : named,
                   "AWS_ENDPOINT_URL_STS or AWS_ENDPOINT_URL")
       .map([&source](transport::Url url) { return source.server = std::move(url), source; });
 }
@@ -55,17 +59,15 @@ Result<RoleSource> container_source(const settings::Environment& environment, co
 }
 
 Result<RoleSource> instance_source(const settings::Environment& environment) {
-  const auto is = [&environment](const char* name, const char* value) {
-    return settings::lower_case(variable_among(environment, {name})) == value;
-  };
-  if (is("AWS_EC2_METADATA_DISABLED", "true"))
+  if (has_value(environment, "AWS_EC2_METADATA_DISABLED", "true"))
     return bad_role(
         "AWS_EC2_METADATA_DISABLED is true, and neither AWS_WEB_IDENTITY_TOKEN_FILE nor "
         "AWS_CONTAINER_CREDENTIALS_FULL_URI is set");
   std::string text = variable_among(environment, {"AWS_EC2_METADATA_SERVICE_ENDPOINT"});
   if (text.empty())
-    text = is("AWS_EC2_METADATA_SERVICE_ENDPOINT_MODE", "ipv6") ? "http://[fd00:ec2::254]"
-                                                                : "http://169.254.169.254";
+    text = has_value(environment, "AWS_EC2_METADATA_SERVICE_ENDPOINT_MODE", "ipv6")
+               ? "http://[fd00:ec2::254]"
+               : "http://169.254.169.254";
   return role_url(text, "AWS_EC2_METADATA_SERVICE_ENDPOINT").map([](transport::Url url) {
     if (url.path.ends_with('/')) url.path.pop_back();
     return RoleSource{Kind::instance, std::move(url)};
@@ -97,11 +99,25 @@ Result<RoleSource> read_role_source(const settings::Environment& environment, co
   return instance_source(environment);
 }
 
-std::string aws_host(const std::string& service, const std::string& region) {
-  const char* domain = region.starts_with("cn-")     ? ".amazonaws.com.cn"
-                       : region.starts_with("eusc-") ? ".amazonaws.eu"
-                                                     : ".amazonaws.com";
-  return service + "." + region + domain;
+std::string aws_host(const std::string& service, const std::string& region,
+                     const settings::Environment& environment) {
+  const bool is_dual_stack = has_value(environment, "AWS_USE_DUALSTACK_ENDPOINT", "true");
+  // The ordinary endpoint of STS in GovCloud is its FIPS endpoint.
+  const bool is_fips_anyway = service == "sts" && region.starts_with("us-gov-") && !is_dual_stack;
+  const bool is_fips = has_value(environment, "AWS_USE_FIPS_ENDPOINT", "true") && !is_fips_anyway;
+  const std::string name = service + (is_fips ? "-fips." : ".");
+  const bool is_china = region.starts_with("cn-");
+  const bool is_sovereign = region.starts_with("eusc-");
+  // Only S3 has its dual-stack endpoints in the ordinary domain.
+  if (is_dual_stack && service != "s3")
+    return name + region +
+           (is_china       ? ".api.amazonwebservices.com.cn"
+            : is_sovereign ? ".api.amazonwebservices.eu"
+                           : ".api.aws");
+  return name + (is_dual_stack ? "dualstack." : "") + region +
+         (is_china       ? ".amazonaws.com.cn"
+          : is_sovereign ? ".amazonaws.eu"
+                         : ".amazonaws.com");
 }
 
 std::string variable_among(const settings::Environment& environment,

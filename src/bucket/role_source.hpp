@@ -30,8 +30,10 @@ struct RoleSource {
 
 Result<RoleSource> read_role_source(const settings::Environment& environment, const std::string& region);
 
-// Returns the host of one of AWS's services in a region, such as s3.eu-west-1.amazonaws.com.
-std::string aws_host(const std::string& service, const std::string& region);
+// Returns the host of one of AWS's services in a region, such as s3.eu-west-1.amazonaws.com. AWS_USE_FIPS_ENDPOINT
+// and AWS_USE_DUALSTACK_ENDPOINT choose its variant.
+std::string aws_host(const std::string& service, const std::string& region,
+                     const settings::Environment& environment);
 // Returns the first of the variables that has a value.
 std::string variable_among(const settings::Environment& environment,
                            std::initializer_list<const char*> names);

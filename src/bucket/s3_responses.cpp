@@ -64,15 +64,18 @@ std::errc kind_of_refusal(const std::string& code) {
   return code == "InvalidRange" ? damaged : std::errc::permission_denied;
 }
 
+bool blames_token(const std::string& code) {
+  return code == "ExpiredToken" || code == "TokenRefreshRequired" || code == "InvalidToken";
+}
+
 bool blames_key(const std::string& code) {
-  return code == "ExpiredToken" || code == "InvalidToken" || code == "InvalidAccessKeyId" ||
-         code == "SignatureDoesNotMatch";
+  return blames_token(code) || code == "InvalidAccessKeyId" || code == "SignatureDoesNotMatch";
 }
 
 std::string remedy_for(int status, const std::string& code, const std::string& message) {
   if (code == "NoSuchBucket") return "create the bucket, or correct its name in the URL";
   if (code == "RequestTimeTooSkewed") return "correct this machine's clock";
-  if (code == "ExpiredToken" || code == "InvalidToken") return "renew the credentials";
+  if (blames_token(code)) return "renew the credentials";
   if (code == "InvalidObjectState") return "bring the bucket's objects back from their archive storage class";
   if (code == "InvalidAccessKeyId" || code == "SignatureDoesNotMatch")
     return "correct the credentials in --bucket-credentials, or in AWS_ACCESS_KEY_ID and "
@@ -133,7 +136,8 @@ ServerWords sts_error_in(std::string_view xml) {
 }
 
 bool says_key_expired(const transport::HttpResponse& response) {
-  return is_error(response) && response.body.find("<Code>ExpiredToken<") != std::string::npos;
+  return is_error(response) && (response.body.find("<Code>ExpiredToken<") != std::string::npos ||
+                                response.body.find("<Code>TokenRefreshRequired<") != std::string::npos);
 }
 
 std::optional<ListingPage> parse_listing(std::string_view xml) {
@@ -176,12 +180,12 @@ bool has_form_of(Expected expected, const transport::HttpResponse& response) {
 }
 
 bool blames_settings(const transport::HttpResponse& response) {
-  return std::ranges::any_of(
-      std::array{"NoSuchBucket", "PermanentRedirect", "AuthorizationHeaderMalformed", "InvalidAccessKeyId",
-                 "SignatureDoesNotMatch", "RequestTimeTooSkewed", "ExpiredToken", "InvalidToken"},
-      [&response](const std::string& code) {
-        return response.body.find("<Code>" + code + "<") != std::string::npos;
-      });
+  return std::ranges::any_of(std::array{"NoSuchBucket", "PermanentRedirect", "AuthorizationHeaderMalformed",
+                                        "InvalidAccessKeyId", "SignatureDoesNotMatch", "RequestTimeTooSkewed",
+                                        "ExpiredToken", "TokenRefreshRequired", "InvalidToken"},
+                             [&response](const std::string& code) {
+                               return response.body.find("<Code>" + code + "<") != std::string::npos;
+                             });
 }
 
 Error error_in(const transport::HttpResponse& response, const std::string& region, const AccessKey& key,

@@ -120,7 +120,8 @@ Result<void> read_location(std::string_view url, const settings::Environment& en
   if (is_s3) origin = variable_among(environment, {"AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"});
   // AWS's certificate does not match a bucket's name that has a dot.
   const bool is_in_host = origin.empty() && name->find('.') == std::string::npos;
-  if (origin.empty()) origin = "https://" + (is_in_host ? *name + "." : "") + aws_host("s3", to.region);
+  if (origin.empty())
+    origin = "https://" + (is_in_host ? *name + "." : "") + aws_host("s3", to.region, environment);
   auto server = transport::parse_url(origin);
   if (!server) return is_s3 ? bad_setting("AWS_ENDPOINT_URL " + server.error()) : bad_url(server.error());
   to.server = *std::move(server);

@@ -155,6 +155,15 @@ class BucketRole(RoleTest):
         self.assertIn(str(self.sts.token_file), self.check(1, **self.sts.variables()))
         self.assertEqual([1, 1, 0], [source.requests for source in self.sources])
 
+    def test_a_refusal_in_plain_text_is_shown_and_a_passing_one_is_retried(self) -> None:
+        os.environ.update(self.agent.variables())
+        self.agent.own_response = (400, f"(ExpiredTokenException): {self.agent.tokens[0]} is expired\n".encode())
+        self.assertIn("400 ((ExpiredTokenException): [hidden] is expired)", self.check(1))
+        self.assertEqual(1, self.agent.requests)
+        self.agent.own_response = (429, b"Too Many Requests\n")
+        self.assertIn("429 (Too Many Requests)", self.check(1))
+        self.assertEqual(1 + 3, self.agent.requests)
+
     def test_a_response_without_a_key_is_an_error(self) -> None:
         key = self.bucket.new_key()
         for response, expected in (

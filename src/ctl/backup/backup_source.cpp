@@ -1,6 +1,7 @@
 #include "ctl/backup/backup_source.hpp"
 
 #include "bucket/retrieval.hpp"
+#include "bucket/role_key.hpp"
 #include "bucket/s3_store.hpp"
 #include "ctl/commands.hpp"
 #include "ctl/progress_line.hpp"
@@ -26,6 +27,7 @@ Result<backup::Reader> BackupSource::open_bucket() {
   const auto bucket =
       bucket::read_settings(options_.backup, options_.bucket_files, settings::environment_of_process());
   if (!bucket) return tl::unexpected(bucket.error());
+  if (bucket->role) bucket->role->skip_pauses();
   // The reader outlives this call, so the function owns its settings.
   const auto open_store = [where = *bucket, attempts = std::make_shared<int>(listing_attempts)] {
     return bucket::open_s3(where, std::exchange(*attempts, download_attempts));

@@ -90,11 +90,11 @@ TEST(S3Responses, ABrokenConnectionIsNoRefusal) {
 }
 
 TEST(S3Responses, TheRemedyForARolesKeyNamesItsSource) {
-  for (const std::string code :
-       {"ExpiredToken", "InvalidToken", "InvalidAccessKeyId", "SignatureDoesNotMatch"}) {
+  for (const std::string code : {"ExpiredToken", "TokenRefreshRequired", "InvalidToken", "InvalidAccessKeyId",
+                                 "SignatureDoesNotMatch"}) {
     const transport::HttpResponse response{403, "", "<Error><Code>" + code + "</Code></Error>"};
     EXPECT_THAT(error_in(response, "a", {}, "the source").what, HasSubstr("; check that the source gives"));
-    EXPECT_EQ(says_key_expired(response), code == "ExpiredToken");
+    EXPECT_EQ(says_key_expired(response), code == "ExpiredToken" || code == "TokenRefreshRequired");
   }
   EXPECT_FALSE(says_key_expired({200, "", "a message with <Code>ExpiredToken</Code>"}));
 }

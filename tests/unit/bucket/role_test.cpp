@@ -67,6 +67,34 @@ TEST(RoleSources, StsIsThatOfTheRegionUnlessAVariableNamesIt) {
   EXPECT_EQ(url_of(environment), "http://sts/");
 }
 
+TEST(RoleSources, FipsAndDualStackChooseTheEndpointsUnlessAVariableNamesOne) {
+  const auto hosts = [](const char* fips, const char* dual_stack, const std::string& region) {
+    const Environment environment{{token_file, "/token"},
+                                  {"AWS_ROLE_ARN", "arn"},
+                                  {"AWS_REGION", region},
+                                  {"AWS_USE_FIPS_ENDPOINT", fips},
+                                  {"AWS_USE_DUALSTACK_ENDPOINT", dual_stack}};
+    Files files;
+    files.uses_role = true;
+    const Settings read = read_settings("s3://acme", files, environment).value();
+    return read.server.authority + " " + read.role->source().server.authority;
+  };
+  EXPECT_EQ(hosts("false", "", "us-east-2"), "acme.s3.us-east-2.amazonaws.com sts.us-east-2.amazonaws.com");
+  EXPECT_EQ(hosts("True", "", "us-east-2"),
+            "acme.s3-fips.us-east-2.amazonaws.com sts-fips.us-east-2.amazonaws.com");
+  EXPECT_EQ(hosts("", "true", "us-east-2"),
+            "acme.s3.dualstack.us-east-2.amazonaws.com sts.us-east-2.api.aws");
+  EXPECT_EQ(hosts("true", "true", "us-east-2"),
+            "acme.s3-fips.dualstack.us-east-2.amazonaws.com sts-fips.us-east-2.api.aws");
+  EXPECT_EQ(hosts("true", "", "us-gov-west-1"),
+            "acme.s3-fips.us-gov-west-1.amazonaws.com sts.us-gov-west-1.amazonaws.com");
+  EXPECT_EQ(url_of({{token_file, "/token"},
+                    {"AWS_ROLE_ARN", "arn"},
+                    {"AWS_USE_FIPS_ENDPOINT", "true"},
+                    {"AWS_ENDPOINT_URL", "http://all"}}),
+            "http://all/");
+}
+
 TEST(RoleSources, AContainersTokenGoesInClearOnlyToLoopbackAndTheAgents) {
   for (const std::string url :
        {"http://127.0.0.9:80/a", "http://[::1]/a", "http://localhost/a", "http://169.254.170.2/a",
@@ -148,6 +176,19 @@ TEST_F(RoleKeys, AFailedFetchKeepsTheLastKeyAndIsRetriedAfterTenSeconds) {
   EXPECT_FALSE(role_.last_fetch());
   EXPECT_EQ(id_after(1s), "3");
   EXPECT_TRUE(role_.last_fetch());
+}
+
+// A restore made three attempts within the pause, so a single 429 ended it.
+TEST_F(RoleKeys, ACommandAsksAtEachAttemptUnlessItHasAKey) {
+  role_.skip_pauses();
+  is_down_ = true;
+  EXPECT_EQ(id_after(0s), "down");
+  is_down_ = false;
+  EXPECT_EQ(id_after(1s), "2");
+  is_down_ = true;
+  EXPECT_EQ(id_after(4min), "2");
+  EXPECT_EQ(id_after(1s), "2");
+  EXPECT_EQ(fetches_, 3);
 }
 
 TEST_F(RoleKeys, AnExpiredKeyIsReplacedAtOnceAndOnlyOnce) {
