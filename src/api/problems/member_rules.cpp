@@ -22,9 +22,9 @@ constexpr const char* firewall_advice =
     "Open that port in the firewall, or correct the member's --advertise.";
 
 constexpr const char* doubt_advice =
-    "A member with a copied data directory waits for all other voters. Start them, or start the member on "
-    "its "
-    "original directory. If that was moved and never ran again, stop the member, and vouch for the copy:";
+    "A member with a copied data directory waits for all other voters, so start them. If one is lost, and "
+    "the node was stopped before the copy and has not run on the original or another copy since, stop the "
+    "member and vouch for the copy. Otherwise vouching can lose acknowledged writes:";
 constexpr const char* doubt_command = "bellwetherctl vouch DIR";
 
 std::string name_of(const MemberStatus& member) {

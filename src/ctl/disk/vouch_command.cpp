@@ -51,9 +51,9 @@ int vouch(const Options& options, const storage::DataDirectory& directory) {
   if (!is_meant(options, "Do you vouch for that?")) return 1;
   if (const auto done = storage::vouch_for(directory.log_path(), (*identity)->id, **lost); !done)
     return not_done(done.error().what + "; run the same command again");
-  return print(
-      "\nthe node no longer waits for the other voters. Delete the original, and start the node on " + path +
-      "\n" + line_about_user(path));
+  return print("\nthe node no longer waits for the other voters. Start it on " + path +
+               ", and delete the original once it has caught up. Never start the original again\n" +
+               line_about_user(path));
 }
 
 }  // namespace
