@@ -30,6 +30,7 @@ bellwether_layer(node
     joining/joiner.cpp joining/kept_copies.cpp joining/member_search.cpp joining/other_clusters.cpp
     joining/other_machines.cpp joining/own_data.cpp
     joining/reception.cpp joining/recovered_elsewhere.cpp joining/rejoining.cpp joining/service_reception.cpp
+    joining/contact.cpp joining/observation.cpp joining/refusal_messages.cpp joining/verdicts.cpp
     joining/address_claims.cpp joining/founding_note.cpp joining/start_check.cpp joining/start_table.cpp joining/startup.cpp
   DEPENDS bucket client login node_hello node_options service tracing settings transport storage replication compaction state election records codec protocol metrics base
   LIBRARIES bellwether_spdlog)

@@ -8,6 +8,7 @@
 
 #include "base/step_name.hpp"
 #include "node/append_check.hpp"
+#include "node/joining/other_clusters.hpp"
 #include "node/report/log.hpp"
 #include "node/report/refusals.hpp"
 #include "service/audit.hpp"
@@ -138,8 +139,9 @@ void Dispatcher::take(const Asker& asker, Hello hello) {
   auto refused = inbound_.admit(asker.connection, hello, engine_.replica().decided_state(), round_trip);
   if (refused) {
     // A former member, or the former holder of an address, is dialled by mistake now and then; the rest is
-    // worth a look.
-    const bool usual = refused->code == ErrorCode::wrong_node || refused->code == ErrorCode::removed;
+    // worth a look. A greeting is repeated every few seconds, and OtherClusters logs its sender once.
+    const bool usual =
+        refused->code == ErrorCode::wrong_node || refused->code == ErrorCode::removed || is_greeting(hello);
     (usual ? log::debug : log::warn)(asker.connection->remote() + " was turned away: " + refused->message);
     if (hello.cluster != own_.cluster)
       events_.on_hello_of_other_cluster(

@@ -123,17 +123,14 @@ Node::Node(asio::io_context& io, const Options& options, storage::DataDirectory&
                events_.other_limits),
       dispatcher_(io, own_, engine_, service_, inbound_, metrics, dispatcher_events()),
       link_watch_(io, own_.address, addresses_.wanted(), refusals_),
-      recovered_elsewhere_(given_clusterip(options), options.rejoin),
+      rivals_(directory.path(), own_.cluster),
+      recovered_elsewhere_(given_clusterip(options), options.rejoin, rivals_.all(), options.heartbeat),
       rejoins_(options.rejoin),
       is_dev_(options.is_dev),
       search_(io, seed_addresses(options),
               [this](const std::vector<Inquiry::Finding>& findings) { on_answers(findings); }),
-      other_clusters_(
-          io, seed_addresses(options), hello_to(own_, nobody),
-          [this]() -> const state::Tables& { return engine_.replica().decided_state(); },
-          [this](const std::vector<Inquiry::Finding>& findings) {
-            if (rejoins_) recovered_elsewhere_.hear(own_.cluster, findings);
-          }),
+      other_clusters_(io, seed_addresses(options), options.seeds_are_given, hello_to(own_, nobody),
+                      contact_events()),
       claims_(io, options, directory.path(), own_.cluster, claim_events()) {
   names_.hear(own_.id, own_.address, own_.priority);
   people_call_[own_.id] = own_.name;
@@ -199,6 +196,7 @@ Peers::Events Node::peer_events() {
     learn_levels(peer, theirs);
     refusals_.erase(peer);
     recovered_elsewhere_.on_member_up({peer, theirs.address});
+    other_clusters_.on_member_at(theirs.address);
     id_conflict_.on_up(peer);
     link_watch_.links().on_up(peer, OneWayLinks::Clock::now());
     member_states_.on_reached(peer, peers_.remembered().of(peer));
@@ -244,6 +242,21 @@ AddressClaims::Events Node::claim_events() {
     if (departure_ || is_given_up_) return;
     give_up_cluster();
     events_.on_claimed(stored);
+  };
+  events.on_contact = [this](const Contact& other, Encounter how) { other_clusters_.meet(other, how); };
+  return events;
+}
+
+OtherClusters::Events Node::contact_events() {
+  OtherClusters::Events events;
+  events.state = [this]() -> const state::Tables& { return engine_.replica().decided_state(); };
+  events.on_asked = [this](const std::vector<Inquiry::Finding>& findings) {
+    if (rejoins_) recovered_elsewhere_.hear(own_.cluster, findings);
+  };
+  events.on_successor = [this](const std::string& cluster) {
+    recovered_elsewhere_.note_possible_rival(cluster);
+    // A node alone makes no steps.
+    follow_successors();
   };
   return events;
 }
@@ -332,6 +345,7 @@ void Node::tell_metrics(metrics::Exposition& exposition) {
 // ---- members
 void Node::on_hello(const Hello& hello) {
   peers_.on_hello(hello);
+  other_clusters_.on_member_at(hello.address);
   setup_.on_hello(hello);
   link_watch_.links().on_accepted(hello.from);
   names_.hear(hello.from, hello.address, hello.priority);
@@ -356,8 +370,13 @@ void Node::on_refused(NodeId peer, const ErrorAnswer& why) {
     log::warn(name_of(peer) + " refuses this node: " + text);
   if (why.code == ErrorCode::id_in_use && id_conflict_.on_id_in_use(IdConflict::Clock::now()))
     return on_stolen_id(peer);
-  if (!why.recovered_as.empty() && addresses_.wanted().contains(peer))
-    recovered_elsewhere_.hear({why.recovered_as, {peer, addresses_.wanted().at(peer)}});
+  if (!why.recovered_as.empty() && addresses_.wanted().contains(peer)) {
+    const std::string address = addresses_.wanted().at(peer);
+    recovered_elsewhere_.hear({why.recovered_as, {peer, address}});
+    // A newcomer dials former members while it copies the log, so only a voter's contact counts.
+    if (engine_.replica().tail_state().members().is_voter(own_.id))
+      other_clusters_.meet({why.recovered_as, {own_.cluster}, address, address}, Encounter::at_known_address);
+  }
   follow_successors();
   if (why.code != ErrorCode::removed) return;
   engine_.step()->on_message(peer, Removed{});
@@ -372,6 +391,7 @@ void Node::follow_configuration() {
 void Node::on_answers(const std::vector<Inquiry::Finding>& findings) {
   if (departure_) return;
   recovered_elsewhere_.hear(own_.cluster, findings);
+  if (engine_.replica().tail_state().members().is_voter(own_.id)) other_clusters_.meet(findings);
   auto found = addresses_in(findings, identity_.cluster);
   if (addresses_.hear(std::move(found), engine_.replica())) peers_.set_wanted(addresses_.wanted());
 }
@@ -483,9 +503,10 @@ void Node::on_left_behind() {
 void Node::follow_successors() {
   const auto successors =
       recovered_elsewhere_.on_step(engine_.replica().leader().has_value(), RecoveredElsewhere::Clock::now());
+  rivals_.write(recovered_elsewhere_.rivals());
   if (successors.empty() || departure_ || removed_ || is_given_up_) return;
   give_up_cluster();
-  events_.on_successors(successors, had_leader_);
+  events_.on_successors(successors, had_leader_, engine_.replica().last());
 }
 
 void Node::give_up_cluster() {

@@ -39,6 +39,7 @@
 #include "node/report/metrics.hpp"
 #include "node/report/notices.hpp"
 #include "node/report/security_watch.hpp"
+#include "node/rivals_file.hpp"
 #include "node/setup_watch.hpp"
 #include "storage/directory/data_directory.hpp"
 #include "storage/log_store.hpp"
@@ -51,7 +52,7 @@ class Node {
     std::function<void(int status)> on_exit;  // the program's exit status; once
     std::function<void()> on_revoked;         // the keyring refuses other names than before
     // With either of these two events the node has stopped serving, and start_table.hpp decides what follows.
-    std::function<void(std::vector<Successor>, bool had_leader)> on_successors;
+    std::function<void(std::vector<Successor>, bool had_leader, Index last)> on_successors;
     std::function<void(const Result<void>& stored)> on_claimed;
     OtherLimits other_limits = {};
     // Stores the syslog that has arrived. If that takes time, it first calls `announce_stop`.
@@ -81,6 +82,7 @@ class Node {
   Peers::Events peer_events();
   Dispatcher::Events dispatcher_events();
   AddressClaims::Events claim_events();
+  OtherClusters::Events contact_events();
 
   void on_installed(const replication::Snapshot& snapshot);
   void on_decided(const replication::DecidedEntry& decided);
@@ -130,6 +132,7 @@ class Node {
   std::map<NodeId, std::string> refusals_;     // the last one of each peer, so that it is said once
   std::map<NodeId, std::string> people_call_;  // each member that was heard, by its own word
   LinkWatch link_watch_;
+  RivalsFile rivals_;
   RecoveredElsewhere recovered_elsewhere_;
   const bool rejoins_;  // --rejoin
   const bool is_dev_;

@@ -77,7 +77,7 @@ struct Vitals {
   // The text says why this node, as the leader, cannot commit. It is empty otherwise.
   std::string commit_stall;
   bool has_lost_members = false;
-  // This address of --clusterip belongs to another cluster. Like the next two texts, it is usually empty.
+  // The member has lately met another cluster at these addresses. Like the next two texts, this one is usually empty.
   std::string other_cluster_at;
   // The node was restored from this bucket, and has no --bucket.
   std::string unused_bucket;

@@ -274,7 +274,10 @@ class ThreeNodes(Recovering):
         first.start("--clusterip", first.address)
         until(lambda: "both were recovered from " + self.old in second.said(), "it warns")
         second.stop()
-        self.assertEqual(6, second.start().wait_for_exit())
+        second.start()
+        self.leads_alone(second, [self.old])  # it has served with this --clusterip (F7)
+        second.stop()
+        self.assertEqual(6, second.start("--clusterip", f"{first.address},{lost.address}").wait_for_exit())
         second.start("--clusterip", second.address)
         names = [self.leads_alone(node, [self.old]) for node in survivors]
         self.assertNotEqual(*names)

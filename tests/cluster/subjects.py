@@ -44,7 +44,7 @@ SUBJECTS = {
     "src/metrics": "metrics",
     "src/node/syslog_drain.cpp": "syslog_delivery",
     "src/node/engine": f"{FAILOVER} {TOPICS} disk_faults full_disk repair retention isolation overload purge",
-    "src/node/joining": "joining founder lone_nodes morning rejoin recover names kubernetes old_copies "
+    "src/node/joining": "joining founder lone_nodes verdicts morning rejoin recover names kubernetes old_copies "
                         "forgotten_secret volume",
     "src/node/links": "bad_peer impostors links slow_links moving names levels",
     "src/node/options": "settings typing_mistakes packaging dev_mode published_ports",

@@ -103,8 +103,8 @@ void check_own_setup(NodeId self, const service::Vitals& vitals, Report& report)
   if (!vitals.other_cluster_at.empty()) {
     report.add({.kind = Kind::split_cluster,
                 .is_critical = true,
-                .summary = vitals.other_cluster_at + ", a --clusterip of member " + id_of(self) +
-                           ", belongs to a different cluster",
+                .summary = "member " + id_of(self) + " has met a different cluster at " +
+                           vitals.other_cluster_at + " within the last ten minutes",
                 .advice = split_cluster_advice});
   }
   if (!vitals.unused_bucket.empty()) {

@@ -23,11 +23,15 @@ AddressClaims::AddressClaims(asio::io_context& io, const Options& options, std::
 
 // The caller dials again within seconds, so a hello that is skipped here is not lost.
 void AddressClaims::on_hello_of_other_cluster(const Hello& hello, bool is_authenticated) {
-  if (is_asking_ || (options_.keyring && !is_authenticated) || (!note_ && hello.cluster == warned_of_))
+  if (options_.keyring && !is_authenticated) return;
+  // A greeting is meant for this node, and its sender may have exited already.
+  if (is_greeting(hello))
+    events_.on_contact({hello.cluster, hello.former, hello.address, hello.address}, Encounter::greeting);
+  if (is_asking_ ||
+      (!note_ && hello.cluster == warned_of_ && std::chrono::steady_clock::now() < quiet_until_))
     return;
   ask(hello.address, [this, cluster = hello.cluster, expected = hello.to](const Findings& findings) {
-    const Findings others = strangers_among(findings, cluster_, events_.tail_state().former());
-    if (!others.empty() && others.front().status.cluster == cluster) examine(others.front(), expected);
+    if (!findings.empty() && findings.front().status.cluster == cluster) examine(findings.front(), expected);
   });
 }
 
@@ -55,9 +59,14 @@ void AddressClaims::on_claim(const Inquiry::Finding& claimant) {
   // Until this node has copied the log, it cannot tell whether its cluster was recovered from the claimant's.
   if (!may_claim(claimant.status) || events_.tail_state().cluster() != cluster_) return;
   const Successor other{claimant.status.cluster, {claimant.status.id, claimant.address}};
-  if (note_ && must_give_way(*note_, events_.tail_state().members(), claimant.status, wall_clock_ms()))
+  const state::Tables& tail = events_.tail_state();
+  const Relation relation = relation_of(cluster_, tail.former(), other.cluster, claimant.status.former);
+  const bool is_young = note_ && must_give_way(*note_, tail.members(), claimant.status, wall_clock_ms());
+  if (note_ && on_contact(relation, Encounter::claim, is_young).gives_way)
     return events_.on_claimed(store_claim(directory_, *note_, options_.advertise, other));
-  if (std::exchange(warned_of_, other.cluster) == other.cluster) return;
+  events_.on_contact(contact_with(claimant), Encounter::claim);
+  quiet_until_ = std::chrono::steady_clock::now() + OtherClusters::asks_every;
+  if (std::exchange(warned_of_, other.cluster) == other.cluster || relation != Relation::unrelated) return;
   log::warn(describe_claim(options_, other) + ". This node keeps serving its own cluster " + cluster_ +
             ", which clients of the other one may reach by mistake. Remove that member there with "
             "bellwetherctl remove. Or, if "

@@ -5,12 +5,14 @@
 #pragma once
 
 #include <asio/io_context.hpp>
+#include <chrono>
 #include <filesystem>
 #include <functional>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "node/joining/contact.hpp"
 #include "node/joining/founding_note.hpp"
 #include "node/joining/inquiry.hpp"
 #include "node/options/options.hpp"
@@ -25,6 +27,8 @@ class AddressClaims {
     std::function<const state::Tables&()> tail_state;
     // The node has to stop serving at once. If the claim was stored, its next start decides what follows.
     std::function<void(const Result<void>& stored)> on_claimed;
+    // The node keeps serving beside the other cluster.
+    std::function<void(const Contact&, Encounter)> on_contact;
   };
 
   AddressClaims(asio::io_context& io, const Options& options, std::filesystem::path directory,
@@ -45,6 +49,8 @@ class AddressClaims {
   const std::optional<FoundingNote> note_;
   // The log has warned of this cluster's claim.
   std::string warned_of_;
+  // The hellos of that cluster are not examined before this time, unless the node may have to give way.
+  std::chrono::steady_clock::time_point quiet_until_;
   bool is_asking_ = false;
 };
 

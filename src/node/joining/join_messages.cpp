@@ -5,7 +5,6 @@
 #include "base/printable.hpp"
 #include "node/joining/founding_note.hpp"
 #include "node/report/refusals.hpp"
-#include "settings/shell_word.hpp"
 
 namespace bellwether::node {
 namespace {
@@ -36,10 +35,6 @@ std::string looks_around(const Joiner::Search& search) {
   if (!search.starts_cluster_otherwise) return text;
   const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(search.timeout).count();
   return text + ", and starts a new cluster if none answers within " + std::to_string(seconds) + " s";
-}
-
-std::string origin_of(const std::vector<std::string>& former) {
-  return former.empty() ? "" : ", restored or recovered from " + printable(former.back());
 }
 
 }  // namespace
@@ -95,25 +90,6 @@ std::string claim_needs_operator(const Options& options, const Successor& claima
          ", which keeps this data aside and joins the older cluster. To keep the new cluster instead, "
          "delete " +
          (directory / FoundingNote::file_name).string() + " and start the node" + own_flag;
-}
-
-std::string two_clusters(const state::Tables& own, const Inquiry::Finding& other,
-                         const std::filesystem::path& directory) {
-  const std::size_t members = other.status.members.size();
-  return "there are two clusters, so this node does not start. " + directory.string() +
-         " belongs to the only member of cluster " + own.cluster() + " (" + std::to_string(own.applied()) +
-         " log entries" + origin_of(own.former()) + "), and --clusterip leads to " + other.own_address() +
-         " of cluster " + printable(other.status.cluster) + " (" + std::to_string(members) +
-         (members == 1 ? " member, " : " members, ") + std::to_string(other.status.decided) + " log entries" +
-         origin_of(other.status.former) +
-         "). Nothing was changed, and this directory may be the only copy of its data. To join the other "
-         "cluster, "
-         "move " +
-         settings::shell_word(directory.string()) +
-         " aside and start this node again: only one node needs a restored backup. To keep this cluster, "
-         "stop "
-         "the other one's nodes and move their directories aside. To run both, remove that address from "
-         "--clusterip or BELLWETHER_CLUSTERIP";
 }
 
 }  // namespace bellwether::node

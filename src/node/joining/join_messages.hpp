@@ -10,7 +10,6 @@
 #include "node/joining/joiner.hpp"
 #include "node/joining/recovered_elsewhere.hpp"
 #include "node/options/options.hpp"
-#include "state/tables.hpp"
 
 namespace bellwether::node {
 
@@ -25,12 +24,10 @@ std::string nobody_to_join(const Joiner::Search& search, const std::string& trie
 
 std::string describe_claim(const Options& options, const Successor& claimant);
 
-// The next three functions return the texts for the advice of start_table.hpp. `founded_in` is empty if the node has no data.
+// The next two functions return the texts for the advice of start_table.hpp. `founded_in` is empty if the node has no data.
 std::string claimant_is_not_named(const Options& options, const Successor& claimant,
                                   const std::filesystem::path& founded_in);
 std::string claim_needs_operator(const Options& options, const Successor& claimant,
                                  const std::string& cluster, const std::filesystem::path& directory);
-std::string two_clusters(const state::Tables& own, const Inquiry::Finding& other,
-                         const std::filesystem::path& directory);
 
 }  // namespace bellwether::node

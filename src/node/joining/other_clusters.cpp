@@ -11,11 +11,17 @@ namespace {
 
 constexpr std::chrono::milliseconds answers_within{2'000};
 
-bool is_among(const std::string& cluster, const std::vector<std::string>& clusters) {
-  return std::ranges::find(clusters, cluster) != clusters.end();
+// The fields of a greeting are input, which is kept in memory and in the file of rivals.
+bool is_short_word(const std::string& text) {
+  constexpr std::size_t bytes_max = 300;
+  return !text.empty() && text.size() <= bytes_max &&
+         std::ranges::all_of(text, [](char letter) { return letter > ' ' && letter <= '~'; });
 }
 
-std::string common_origin(const std::vector<std::string>& former, const std::vector<std::string>& others) {
+std::string kinship(Relation relation, const std::vector<std::string>& former,
+                    const std::vector<std::string>& others) {
+  if (relation == Relation::former) return " (this one was restored or recovered from the other)";
+  if (relation == Relation::successor) return " (the other was restored or recovered from this one)";
   const auto common = std::ranges::find_first_of(former, others);
   return common == former.end() ? std::string() : " (both were recovered from " + *common + ")";
 }
@@ -26,17 +32,15 @@ asio::awaitable<void> say_hello(std::string address, Packet hello) {
 
 }  // namespace
 
-OtherClusters::OtherClusters(asio::io_context& io, std::vector<std::string> seeds, Hello own, OwnState state,
-                             Inquiry::OnDone on_asked)
+OtherClusters::OtherClusters(asio::io_context& io, std::vector<std::string> seeds, bool seeds_are_given,
+                             Hello own, Events events)
     : io_(io),
       seeds_(std::move(seeds)),
+      seeds_are_given_(seeds_are_given),
       own_(std::move(own)),
-      state_(std::move(state)),
-      on_asked_(std::move(on_asked)),
+      events_(std::move(events)),
       timer_(io) {
-  own_.key.clear();
-  own_.shared_flags.clear();
-  if (!seeds_.empty()) look_after(asks_first_after);
+  look_after(asks_first_after);
 }
 
 void OtherClusters::look_after(std::chrono::seconds pause) {
@@ -46,37 +50,63 @@ void OtherClusters::look_after(std::chrono::seconds pause) {
   });
 }
 
-// Asks only at those addresses of --clusterip that belong to no member.
+// The links watch the addresses of members, so only the other addresses of --clusterip are asked.
 void OtherClusters::look() {
   look_after(asks_every);
+  greeted_.clear();
   std::vector<std::string> strangers = seeds_;
-  for (const auto& [id, member] : state_().members().all()) std::erase(strangers, member.address);
-  if (strangers.empty()) return found_at_.clear();
-  auto done = [this](const std::vector<Inquiry::Finding>& findings) { on_findings(findings); };
+  for (const auto& [id, member] : events_.state().members().all()) std::erase(strangers, member.address);
+  if (strangers.empty()) return;
+  auto done = [this](const std::vector<Inquiry::Finding>& findings) {
+    meet(findings);
+    events_.on_asked(findings);
+  };
   std::make_shared<Inquiry>(io_, std::move(strangers), answers_within, std::move(done))->start();
 }
 
-void OtherClusters::on_findings(const std::vector<Inquiry::Finding>& findings) {
-  found_at_.clear();
-  for (const auto& other : strangers_among(findings, own_.cluster, state_().former())) {
-    found_at_ = other.own_address();
-    if (!known_.insert(other.status.cluster).second) continue;
-    log::warn("there are two clusters: " + other.own_address() + " (--clusterip) is a member of " +
-              other.status.cluster + ", and this node one of " + own_.cluster +
-              common_origin(state_().former(), other.status.former) +
-              ". Each stores its own messages, and they never merge. To have one, choose which one stays; "
-              "stop the nodes of the other one, and start them with a new --data-dir and the --clusterip of "
-              "a member that stays");
-    greet(other);
+void OtherClusters::meet(const std::vector<Inquiry::Finding>& findings) {
+  for (const auto& finding : findings) {
+    const bool is_default = !seeds_are_given_ && std::ranges::count(seeds_, finding.address) > 0;
+    meet(contact_with(finding), is_default ? Encounter::at_default_clusterip : Encounter::at_known_address);
   }
-  on_asked_(findings);
 }
 
-void OtherClusters::greet(const Inquiry::Finding& other) {
-  Hello hello = own_;
-  hello.to = other.status.id;
-  transport::start_coroutine(io_.get_executor(), say_hello(other.own_address(), Packet(std::move(hello))),
-                             [](const std::exception_ptr&) {});
+void OtherClusters::meet(const Contact& other, Encounter encounter) {
+  if (!is_short_word(other.cluster) || !is_short_word(other.address)) return;
+  const std::vector<std::string>& former = events_.state().former();
+  const Relation relation = relation_of(own_.cluster, former, other.cluster, other.former);
+  if (relation == Relation::same) return contacts_.on_member_at(other.address);
+  const Reaction reaction = on_contact(relation, encounter);
+  if (reaction.notes_successor) events_.on_successor(other.cluster);
+  if (reaction.reports &&
+      contacts_.add({other.cluster, {}, other.address, other.advertised}, RecentContacts::Clock::now())) {
+    log::warn("there are two clusters: " + other.address + " is a member of another cluster, " +
+              other.cluster + ", and this node one of " + own_.cluster +
+              kinship(relation, former, other.former) +
+              ". Each stores its own messages, and they never merge. To have one, choose which one stays, "
+              "and export what you need from the other; "
+              "then stop its nodes, and start them with a new --data-dir and the --clusterip of a member "
+              "that stays");
+  }
+  if (!reaction.greets || !greeted_.insert(other.address).second) return;
+  // A newcomer learns the former ids from the log, after it has made its hello.
+  own_.former = former;
+  greet(io_, other.address, own_, [] {});
+}
+
+Contact contact_with(const Inquiry::Finding& finding) {
+  const StatusAnswer& status = finding.status;
+  const auto self = std::ranges::find(status.members, status.id, &MemberStatus::id);
+  return {status.cluster, status.former, finding.own_address(),
+          self == status.members.end() ? finding.own_address() : self->address};
+}
+
+void greet(asio::io_context& io, const std::string& address, Hello own, std::function<void()> done) {
+  own.to = nobody;
+  own.key.clear();
+  own.shared_flags.clear();
+  transport::start_coroutine(io.get_executor(), say_hello(address, Packet(std::move(own))),
+                             [done = std::move(done)](const std::exception_ptr&) { done(); });
 }
 
 std::vector<Inquiry::Finding> strangers_among(const std::vector<Inquiry::Finding>& findings,
@@ -84,10 +114,8 @@ std::vector<Inquiry::Finding> strangers_among(const std::vector<Inquiry::Finding
                                               const std::vector<std::string>& former) {
   std::vector<Inquiry::Finding> strangers;
   for (const auto& finding : findings) {
-    const auto& other = finding.status;
-    const bool is_related =
-        other.cluster == cluster || is_among(other.cluster, former) || is_among(cluster, other.former);
-    if (!is_related) strangers.push_back(finding);
+    if (relation_of(cluster, former, finding.status.cluster, finding.status.former) == Relation::unrelated)
+      strangers.push_back(finding);
   }
   return strangers;
 }

@@ -4,6 +4,7 @@
 #include <variant>
 
 #include "base/printable.hpp"
+#include "node/joining/other_clusters.hpp"
 #include "node/report/log.hpp"
 #include "node/report/refusals.hpp"
 #include "service/rights.hpp"
@@ -62,7 +63,8 @@ void Reception::on_packet(const ConnectionPtr& connection, std::uint64_t slot, P
   if (auto text = audited(connection->remote(), standing, packet); !text.empty()) log::info(text);
   if (member_ != nullptr) return member_->on_packet(connection, slot, std::move(packet));
   if (const auto* hello = std::get_if<Hello>(&packet)) {
-    last_hello_ = *hello;
+    // A greeting does not say that its sender's cluster has a member at this address.
+    if (!is_greeting(*hello)) last_hello_ = *hello;
     waiting_.push_back({connection, slot, std::move(packet)});
   } else {
     connection->answer(slot, Packet(refusal_of(packet)));

@@ -1,8 +1,7 @@
 #include "node/joining/recovered_elsewhere.hpp"
 
 #include <algorithm>
-
-#include "node/report/refusals.hpp"
+#include <functional>
 
 namespace bellwether::node {
 
@@ -15,25 +14,6 @@ std::vector<Successor> successors_among(const std::string& cluster,
       successors.push_back({finding.status.cluster, {finding.status.id, finding.address}});
   }
   return successors;
-}
-
-std::string given_up(const std::string& cluster, const std::vector<Successor>& successors, bool rejoins) {
-  std::string text = "cluster " + cluster + " had lost its majority and was recovered";
-  for (const auto& [name, member] : successors)
-    text += " as cluster " + name + ", as " + names_of({member}) + " says,";
-  text += " without this node: what only this node has is not in it. ";
-  if (successors.size() > 1) {
-    text +=
-        "These are two separate clusters: start it with --rejoin and --clusterip of a member of one of them "
-        "to join that one as a new member;";
-  } else {
-    text += rejoins ? "--rejoin: it joins that cluster as a new member;"
-                    : "Start it with --rejoin to join that cluster as a new member;";
-  }
-  return text +
-         " what is in its directory is kept aside then, and bellwetherctl inspect still shows it. (If a "
-         "majority of the old cluster is there after all: start its members together, without those that "
-         "were recovered)";
 }
 
 void RecoveredElsewhere::hear(const Successor& successor) {
@@ -50,9 +30,32 @@ void RecoveredElsewhere::hear(const std::string& cluster, const std::vector<Inqu
   }
 }
 
+void RecoveredElsewhere::note_possible_rival(const std::string& successor) {
+  if (possible_rivals_.size() < rivals_max && std::ranges::count(rivals_, successor) == 0)
+    possible_rivals_.try_emplace(successor);
+}
+
+// A forgotten member may still believe in its leader when the survivor of a recovery starts, so the leader has to last.
+void RecoveredElsewhere::confirm_rivals(Clock::time_point now) {
+  for (const auto& [cluster, member] : successors_) note_possible_rival(cluster);
+  for (auto& [cluster, since] : possible_rivals_) {
+    if (!since) since = now;
+    if (now - *since >= confirms_after_) rivals_.push_back(cluster);
+  }
+  std::erase_if(possible_rivals_,
+                [this](const auto& one) { return std::ranges::count(rivals_, one.first) > 0; });
+  while (rivals_.size() > rivals_max) {
+    successors_.erase(rivals_.front());
+    rivals_.erase(rivals_.begin());
+  }
+}
+
 void RecoveredElsewhere::on_member_up(const LeaderInfo& member) {
   met_[member.id] = member.address;
-  std::erase_if(successors_, [&](const auto& successor) { return successor.second.id == member.id; });
+  // A node that was restored by mistake comes back under a new id.
+  std::erase_if(successors_, [&](const auto& successor) {
+    return successor.second.id == member.id || successor.second.address == member.address;
+  });
 }
 
 // A --rejoin that was left in a configuration file must not make a working majority follow a later, mistaken recovery.
@@ -64,13 +67,15 @@ bool RecoveredElsewhere::is_asked_to_join(const LeaderInfo& member) const {
 
 std::vector<Successor> RecoveredElsewhere::on_step(bool has_leader, Clock::time_point now) {
   if (has_leader || !leaderless_since_) leaderless_since_ = now;
+  has_leader ? confirm_rivals(now) : possible_rivals_.clear();
   if (!is_urgent_ && now - *leaderless_since_ < patience) return {};
-  const bool some_are_meant =
-      std::ranges::any_of(successors_, [this](const auto& successor) { return is_meant(successor.second); });
   std::vector<Successor> chosen;
   for (const auto& [cluster, member] : successors_) {
-    if (!some_are_meant || is_meant(member)) chosen.push_back({cluster, member});
+    if (std::ranges::count(rivals_, cluster) == 0 || is_asked_to_join(member))
+      chosen.push_back({cluster, member});
   }
+  const auto is_named = [this](const Successor& successor) { return is_meant(successor.member); };
+  if (std::ranges::any_of(chosen, is_named)) std::erase_if(chosen, std::not_fn(is_named));
   return chosen;
 }
 

@@ -7,6 +7,11 @@ namespace {
 
 Decision exit_with(Advice advice) { return {Action::exit, advice}; }
 
+// The node may have the only copy of some writes, which the users of the other cluster have to know.
+Decision refuse(Advice advice, Verdict verdict = Verdict::none) {
+  return {Action::exit, advice, verdict, true};
+}
+
 Decision follow_claim(const Flags& flags) {
   return flags.has_clusterip ? exit_with(Advice::name_the_claimant) : Decision{Action::join_claimant};
 }
@@ -17,7 +22,8 @@ Decision decide_when_empty(const Flags& flags, const Observation& seen) {
   if (seen.search == Search::asked) return {Action::join};
   if (seen.foreign_at_clusterip == Count::one) return exit_with(Advice::start_a_member);
   if (seen.is_claimed) return follow_claim(flags);
-  return flags.may_found ? Decision{Action::found} : exit_with(Advice::start_a_member);
+  return flags.may_found ? Decision{Action::found, Advice::none, Verdict::serves_alone}
+                         : exit_with(Advice::start_a_member);
 }
 
 // Only the node's own cluster or a successor admits such a node, so other clusters matter only if its identity is lost.
@@ -31,9 +37,29 @@ Decision decide_for_former_member(Directory directory, const Flags& flags, const
   return {waits ? Action::join_without_timeout : Action::join};
 }
 
+Decision decide_when_lone(const Flags& flags, const Observation& seen) {
+  const Decision resume{Action::resume, Advice::none, Verdict::serves_alone};
+  if (!flags.has_clusterip) return resume;
+  if (seen.was_refused) return refuse(Advice::choose_a_cluster);
+  if (seen.has_served) return resume;
+  if (seen.foreign_at_clusterip == Count::none)
+    return seen.is_other_deciding ? Decision{Action::ask} : resume;
+  // A refusal that was stored against an unused cluster would block the only copy after that cluster is gone.
+  return seen.is_foreign_used ? refuse(Advice::choose_a_cluster, Verdict::refused_beside_foreign)
+                              : refuse(Advice::discard_unused_cluster);
+}
+
+Decision decide_with_fellows(const Flags& flags, const Observation& seen) {
+  const Decision resume{Action::resume, Advice::none, Verdict::serves};
+  if (seen.own_cluster_has_leader) return resume;
+  // The survivor of a recovery may be starting, too, and nodes with --rejoin would revive the old cluster meanwhile (F3).
+  if (flags.rejoins && seen.search == Search::asked) return {Action::ask};
+  return seen.was_stopped ? refuse(Advice::rejoin_successor) : resume;
+}
+
 Decision decide_for_member(Directory directory, const Flags& flags, const Observation& seen) {
   if (seen.successors == Count::one && flags.rejoins) return {Action::join_successor};
-  if (seen.successors != Count::none) return exit_with(Advice::rejoin_successor);
+  if (seen.successors != Count::none) return refuse(Advice::rejoin_successor, Verdict::stopped_by_successor);
   if (seen.search == Search::not_begun) return {Action::ask};
   const Count foreign = flags.has_clusterip ? seen.foreign_at_clusterip : Count::none;
   if (directory == Directory::lone_unused || (seen.is_claimed && flags.rejoins)) {
@@ -41,14 +67,12 @@ Decision decide_for_member(Directory directory, const Flags& flags, const Observ
     if (foreign == Count::one) return {Action::join_at_clusterip};
     if (seen.is_claimed) return follow_claim(flags);
   }
-  if (seen.is_claimed) return exit_with(Advice::settle_the_claim);
-  if (is_lone(directory)) {
-    if (foreign != Count::none) return exit_with(Advice::choose_a_cluster);
-    return {flags.has_clusterip && seen.is_other_deciding ? Action::ask : Action::resume};
-  }
-  // The survivor of a recovery may be starting, too, and nodes with --rejoin would revive the old cluster meanwhile (F3).
-  const bool awaits_successor = flags.rejoins && !seen.own_cluster_has_leader && seen.search == Search::asked;
-  return {awaits_successor ? Action::ask : Action::resume};
+  if (seen.is_claimed) return refuse(Advice::settle_the_claim);
+  if (directory == Directory::with_fellows) return decide_with_fellows(flags, seen);
+  // An unused node has nothing to protect, so it lets another lone node decide first, and may then join that one.
+  if (directory == Directory::lone_unused && flags.has_clusterip && seen.is_other_deciding)
+    return {Action::ask};
+  return decide_when_lone(flags, seen);
 }
 
 }  // namespace
@@ -60,6 +84,19 @@ Decision decide(Directory directory, const Flags& flags, const Observation& seen
   return decide_for_former_member(directory, flags, seen);
 }
 
+std::vector<Step> steps_of(Advice advice) {
+  switch (advice) {
+    case Advice::choose_a_cluster:
+      return {Step::join_empty, Step::keep_own, Step::run_apart};
+    case Advice::discard_unused_cluster:
+      return {Step::keep_own, Step::run_apart, Step::join_empty};
+    case Advice::rejoin_successor:
+      return {Step::resume_old, Step::rejoin};
+    default:
+      return {};
+  }
+}
+
 int exit_status_after(Advice advice) {
   switch (advice) {
     case Advice::name_the_claimant:
@@ -69,6 +106,7 @@ int exit_status_after(Advice advice) {
       return exit_status::removed;
     case Advice::settle_the_claim:
     case Advice::choose_a_cluster:
+    case Advice::discard_unused_cluster:
       return exit_status::other_history;
     default:
       return exit_status::failed;

@@ -1,10 +1,13 @@
 // node/joining/start_table.hpp: decides which cluster a node serves (docs/internals/consensus.md, "Which cluster a node serves").
-// Three rules produce the table:
+// Four rules produce the table:
 // 1. With --clusterip, another cluster that dials a node can stop it, but never chooses its cluster.
 // 2. --clusterip never keeps a node with fellow members from resuming.
-// 3. A lone node does not resume if its --clusterip leads to a foreign cluster.
+// 3. A lone node does not resume if its --clusterip leads to a foreign cluster, unless it has served with that --clusterip.
+// 4. A node stores each verdict about another cluster, so that a restart does not decide again.
 // Threads: any; no state.
 #pragma once
+
+#include <vector>
 
 namespace bellwether::node::start_table {
 
@@ -36,7 +39,7 @@ enum class Count { none, one, several };
 struct Observation {
   Search search = Search::not_begun;
   // A cluster is foreign unless it is the node's own, or one of the two was recovered from the other. For a node that does not
-  // know its cluster, each one is foreign.
+  // know its cluster, each one is foreign. So is a former cluster with a leader for a restored node that has never served.
   Count foreign_at_clusterip = Count::none;
   // Another lone node at --clusterip is going through this table at the same moment.
   bool is_other_deciding = false;
@@ -45,6 +48,14 @@ struct Observation {
   bool own_cluster_has_leader = false;
   // These are the clusters that were recovered from this node's, once F3 lets them count.
   Count successors = Count::none;
+  // A client has written to one of the foreign clusters at --clusterip.
+  bool is_foreign_used = false;
+  // The directory says that a successor has stopped this node.
+  bool was_stopped = false;
+  // The directory says that the node has refused to start beside a cluster at an address that --clusterip still names.
+  bool was_refused = false;
+  // The directory says that the node has served alone with every address of --clusterip.
+  bool has_served = false;
 };
 
 enum class Action {
@@ -72,16 +83,46 @@ enum class Advice {
   rejoin_successor,
   settle_the_claim,
   choose_a_cluster,
+  discard_unused_cluster,
+};
+
+// The node writes this to its directory before it acts.
+enum class Verdict {
+  none,
+  stopped_by_successor,
+  refused_beside_foreign,
+  // Both values clear a refusal, and the second one also stores --clusterip.
+  serves,
+  serves_alone,
 };
 
 struct Decision {
   Action action = Action::exit;
   Advice advice = Advice::none;
+  Verdict verdict = Verdict::none;
+  // Before it exits, the node greets the other clusters that have responded, so that they report it.
+  bool greets = false;
 
   friend bool operator==(const Decision&, const Decision&) = default;
 };
 
 Decision decide(Directory directory, const Flags& flags, const Observation& seen);
+
+// The operator can take one of these steps after a refusal beside another cluster.
+enum class Step {
+  // The node starts with an empty directory, and joins the other cluster.
+  join_empty,
+  // The other cluster's nodes are stopped and emptied, and the refusal is deleted.
+  keep_own,
+  // The other cluster is taken out of --clusterip.
+  run_apart,
+  // The successor is stopped, and the old members start together without their refusals.
+  resume_old,
+  rejoin,
+};
+
+// Returns the steps that the advice offers, the safest first. Advice that is not about such a choice has none.
+std::vector<Step> steps_of(Advice advice);
 
 // Returns the status with which a node exits after this advice. A service manager restarts it only where that can help.
 int exit_status_after(Advice advice);

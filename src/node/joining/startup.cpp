@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <asio/co_spawn.hpp>
 #include <exception>
-#include <set>
 #include <utility>
 #include <variant>
 
@@ -12,6 +11,7 @@
 #include "base/wall_clock.hpp"
 #include "node/joining/founding_note.hpp"
 #include "node/joining/join_messages.hpp"
+#include "node/joining/observation.hpp"
 #include "node/joining/other_clusters.hpp"
 #include "node/joining/other_machines.hpp"
 #include "node/joining/rejoining.hpp"
@@ -32,17 +32,6 @@ constexpr std::chrono::milliseconds dialled_within{990};
 constexpr std::chrono::milliseconds usual_inquiry{500};
 constexpr std::chrono::milliseconds careful_inquiry{2'000};
 constexpr std::chrono::milliseconds successor_asked_every{250};
-
-start_table::Count counted(std::size_t number) {
-  using enum start_table::Count;
-  return number == 0 ? none : number == 1 ? one : several;
-}
-
-start_table::Count count_clusters(const std::vector<Inquiry::Finding>& findings) {
-  std::set<std::string> clusters;
-  for (const auto& finding : findings) clusters.insert(finding.status.cluster);
-  return counted(clusters.size());
-}
 
 }  // namespace
 
@@ -73,16 +62,21 @@ bool Startup::accepts_directory() {
 
 void Startup::begin(std::string listens_on) {
   listens_on_ = std::move(listens_on);
+  if (data_.is_member())
+    verdicts_ = read_verdicts(data_.directory().path(), data_.identity()->cluster, data_.identity()->id);
   dialled_timer_.expires_after(dialled_within);
   ask();
 }
 
-void Startup::on_successors(std::vector<Successor> successors, bool had_leader) {
+void Startup::on_successors(std::vector<Successor> successors, bool had_leader, Index last) {
   // The node may have become a member since its directory was opened. A successor means the same for all members.
   directory_ = start_table::Directory::with_fellows;
   successors_ = std::move(successors);
   seen_.successors = counted(successors_.size());
   had_leader_ = had_leader;
+  own_ = {data_.identity()->cluster, {}, last, data_.directory().path()};
+  // The running node has greeted its successors, and what responded at its start is outdated.
+  findings_.clear();
   act();
 }
 
@@ -94,10 +88,12 @@ void Startup::act() {
     case Action::ask:
       return ask_again();
     case Action::resume:
+      store(decision.verdict);
       return events_.on_member();
     case Action::found:
-      if (did(data_.found_cluster())) events_.on_member();
-      return;
+      if (!did(data_.found_cluster())) return;
+      store(decision.verdict);
+      return events_.on_member();
     case Action::join:
     case Action::join_without_timeout:
       return join(decision.action == Action::join);
@@ -109,12 +105,16 @@ void Startup::act() {
       return data_.is_member() ? give_way_to(*claimant_) : join_caller();
     case Action::join_successor:
       // The old cluster may have acknowledged writes since this start, which the successor lacks.
-      (had_leader_ ? log::warn : log::info)(given_up(data_.identity()->cluster, successors_, true));
+      (had_leader_ ? log::warn
+                   : log::info)(follows_successor(data_.identity()->cluster, successors_.front()));
       if (did(data_.begin_joining(successors_.front()))) events_.restart();
       return;
     case Action::exit:
-      return events_.fail({in_words(decision.advice), exit_status_after(decision.advice)});
+      break;
   }
+  store(decision.verdict);
+  const Obstacle obstacle{in_words(decision.advice), exit_status_after(decision.advice)};
+  decision.greets ? greet_and_fail(obstacle) : events_.fail(obstacle);
 }
 
 // ---- observing
@@ -122,7 +122,19 @@ void Startup::act() {
 void Startup::ask() {
   const auto members = data_.other_members();
   auto addresses = addresses_to_ask(options_, members);
-  if (!members) {
+  if (members) {
+    const auto add = [&](const std::string& address) {
+      if (address != options_.advertise && std::ranges::count(addresses, address) == 0)
+        addresses.push_back(address);
+    };
+    // The cause of a stored refusal or claim is greeted if it responds, and a member with a leader ends a stop by F3.
+    if (const auto& refusal = verdicts_.refusal; refusal && refusal->is_by_successor) {
+      add(refusal->cause.member.address);
+      std::ranges::for_each(*members, add);
+    }
+    const auto note = read_founding_note(data_.directory().path(), data_.identity()->cluster);
+    if (note && note->claimed_address == options_.advertise) add(note->claimant.member.address);
+  } else {
     plan_ = plan_to_join(options_, data_.token(), data_.identity(), data_.rejoin());
     const start_table::Observation silence{.search = start_table::Search::timed_out};
     plan_.search.starts_cluster_otherwise =
@@ -133,7 +145,8 @@ void Startup::ask() {
   reception_.may_start_cluster(plan_.search.starts_cluster_otherwise);
   // A lone node announces itself before it asks. So of two that start together, at least one sees the other.
   reception_.announce_deciding(is_lone(directory_));
-  const bool is_careful = members && (options_.rejoin || (is_lone(directory_) && options_.seeds_are_given));
+  const bool is_careful =
+      members && (options_.rejoin || verdicts_.refusal || (is_lone(directory_) && options_.seeds_are_given));
   auto done = [this](const Findings& findings) {
     if (!is_stopped_) on_findings(findings);
   };
@@ -151,9 +164,9 @@ void Startup::ask_again() {
         std::chrono::milliseconds(random_number() % static_cast<std::uint64_t>(2 * careful_inquiry.count()));
     log::info("another node at --clusterip is starting as a cluster of its own, so this node asks again");
   } else if (!asks_until_) {
-    log::info(
-        "--rejoin: this node looks for a recovered cluster until --join-timeout, and otherwise resumes as "
-        "the same member");
+    log::info(std::string(
+                  "--rejoin: this node looks for a recovered cluster until --join-timeout, and otherwise ") +
+              (seen_.was_stopped ? "exits" : "resumes as the same member"));
     asks_until_ = std::chrono::steady_clock::now() + options_.join_timeout;
   }
   pause_timer_.expires_after(pause);
@@ -167,11 +180,10 @@ void Startup::on_findings(Findings findings) {
   if (const auto obstacle = why_not_to_start(options_, findings)) return events_.fail({*obstacle});
   findings_ = std::move(findings);
   const bool is_late = asks_until_ && std::chrono::steady_clock::now() >= *asks_until_;
-  seen_ = {.search = is_late ? start_table::Search::timed_out : start_table::Search::asked};
+  data_.is_member() ? observe_as_member() : observe_as_joiner();
+  seen_.search = is_late ? start_table::Search::timed_out : start_table::Search::asked;
   seen_.is_other_deciding = std::ranges::any_of(
       inquiry_->deciding(), [this](const std::string& other) { return other != options_.advertise; });
-  data_.is_member() ? observe_as_member() : observe_as_joiner();
-  seen_.foreign_at_clusterip = count_clusters(foreign_);
   const start_table::Action action = decide(directory_, flags(), seen_).action;
   const bool takes_part = action == start_table::Action::resume || action == start_table::Action::join ||
                           action == start_table::Action::join_without_timeout;
@@ -180,20 +192,20 @@ void Startup::on_findings(Findings findings) {
 
 void Startup::observe_as_member() {
   const std::string& cluster = data_.identity()->cluster;
-  const state::Tables tail = replication::tail_state_of(data_.log()->state);
-  const Findings strangers = strangers_among(findings_, cluster, tail.former());
-  const std::vector<std::string> clusterip = given_clusterip(options_);
-  foreign_ = strangers;
-  std::erase_if(foreign_,
-                [&](const auto& other) { return std::ranges::count(clusterip, other.address) == 0; });
-  seen_.own_cluster_has_leader = std::ranges::any_of(findings_, [&](const auto& finding) {
-    return finding.status.cluster == cluster && finding.status.leader;
-  });
-  RecoveredElsewhere recoveries(clusterip, options_.rejoin);
-  recoveries.hear(cluster, findings_);
-  successors_ = recoveries.on_step(false, RecoveredElsewhere::Clock::now());
-  seen_.successors = counted(successors_.size());
+  const replication::StableState& stable = data_.log()->state;
+  const state::Tables tail = replication::tail_state_of(stable);
+  own_ = {cluster, tail.former(), stable.last(), data_.directory().path()};
+  // A restore writes only a base, and the first leader appends an entry. A recovery appends its own entry.
+  const bool is_freshly_restored =
+      !tail.former().empty() && stable.base() && stable.base()->index == stable.last();
+  Surroundings around = observe(
+      {cluster, tail.former(), is_freshly_restored, verdicts_, given_clusterip(options_), options_.rejoin},
+      findings_);
+  seen_ = around.seen;
+  foreign_ = std::move(around.foreign);
+  successors_ = std::move(around.successors);
 
+  const Findings strangers = strangers_among(findings_, cluster, tail.former());
   const auto note = read_founding_note(data_.directory().path(), cluster);
   if (note && note->claimed_address == options_.advertise) claimant_ = note->claimant;
   // With --allow-open, a node without the secret may have responded.
@@ -214,6 +226,7 @@ void Startup::observe_as_joiner() {
   if (!cluster.empty())
     std::erase_if(findings_, [&](const auto& finding) { return finding.status.cluster != cluster; });
   foreign_ = cluster.empty() ? findings_ : Findings();
+  seen_ = {.foreign_at_clusterip = count_clusters(foreign_)};
 }
 
 // A node that only its own machine can reach must not be a member beside other machines.
@@ -235,6 +248,38 @@ void Startup::check_reach() {
 }
 
 // ---- acting
+
+// A full disk must not keep a node from starting, and a node that refuses exits anyway. So an error is only reported.
+void Startup::store(start_table::Verdict verdict) {
+  if (verdict == start_table::Verdict::none) return;
+  verdicts_ =
+      verdicts_after(verdicts_, verdict, cause_of_refusal(successors_, foreign_), given_clusterip(options_));
+  const auto stored =
+      write_verdicts(data_.directory().path(), data_.identity()->cluster, data_.identity()->id, verdicts_);
+  if (!stored)
+    log::warn("this node cannot record which cluster it serves, so its next start may decide differently: " +
+              stored.error().what);
+}
+
+// Only members that have responded are greeted. An empty node of an older release would take a greeting for a claim.
+void Startup::greet_and_fail(const Obstacle& obstacle) {
+  Findings others = findings_;
+  std::erase_if(others, [this](const auto& other) { return other.status.cluster == own_.cluster; });
+  if (others.empty()) return events_.fail(obstacle);
+  // Other lone nodes need not wait for this one any longer.
+  reception_.announce_deciding(false);
+  Hello hello;
+  hello.version_max = state::newest_level;
+  hello.cluster = own_.cluster;
+  hello.former = own_.former;
+  hello.epoch = data_.identity()->epoch;
+  hello.from = data_.identity()->id;
+  hello.address = options_.advertise;
+  const auto done = [this, obstacle, pending = std::make_shared<std::size_t>(others.size())] {
+    if (--*pending == 0 && !is_stopped_) events_.fail(obstacle);
+  };
+  for (const auto& other : others) greet(io_, other.own_address(), hello, done);
+}
 
 void Startup::join(bool has_timeout) {
   // This comes before the request, because an id that was given to a node that cannot use its directory is wasted.
@@ -270,8 +315,9 @@ void Startup::on_joined(Joiner::Outcome outcome) {
   joiner_.reset();
   if (is_stopped_) return;
   if (const auto* joined = std::get_if<Joined>(&outcome)) {
-    if (did(data_.become(*joined))) events_.on_member();
-    return;
+    if (!did(data_.become(*joined))) return;
+    store(start_table::Verdict::serves);
+    return events_.on_member();
   }
   if (std::holds_alternative<Joiner::Undecided>(outcome)) {
     return events_.fail(
@@ -341,16 +387,25 @@ std::string Startup::in_words(start_table::Advice advice) const {
              "new member, and what is in " +
              directory.string() + " is kept aside";
     case rejoin_successor:
-      return given_up(data_.identity()->cluster, successors_, false);
+      return stopped_by_successors(own_,
+                                   successors_.empty() ? std::vector{verdicts_.refusal->cause} : successors_);
     case settle_the_claim:
       return claim_needs_operator(options_, *claimant_, data_.identity()->cluster, directory);
     case choose_a_cluster:
-      return two_clusters(replication::tail_state_of(data_.log()->state), foreign_.front(), directory);
+    case discard_unused_cluster:
+      return beside_foreign(advice);
     case start_a_member:
     case none:
       break;
   }
   return nobody_responded();
+}
+
+std::string Startup::beside_foreign(start_table::Advice advice) const {
+  if (foreign_.empty()) return two_clusters(advice, own_, verdicts_.refusal->cause, nullptr);
+  const Inquiry::Finding& other = foreign_.front();
+  return two_clusters(advice, own_, {other.status.cluster, {other.status.id, other.own_address()}},
+                      &other.status);
 }
 
 std::string Startup::nobody_responded() const {

@@ -17,7 +17,9 @@
 #include "node/joining/joiner.hpp"
 #include "node/joining/own_data.hpp"
 #include "node/joining/reception.hpp"
+#include "node/joining/refusal_messages.hpp"
 #include "node/joining/start_table.hpp"
+#include "node/joining/verdicts.hpp"
 
 namespace bellwether::node {
 
@@ -45,8 +47,8 @@ class Startup {
   bool accepts_directory();
   // `listens_on` is the IP address of --bind.
   void begin(std::string listens_on);
-  // Takes the successors for which a running node has stopped serving.
-  void on_successors(std::vector<Successor> successors, bool had_leader);
+  // Takes the successors for which a running node has stopped serving. `last` is the end of its log.
+  void on_successors(std::vector<Successor> successors, bool had_leader, Index last);
 
   // Returns true if a join is in flight. One of the events then follows soon.
   bool end_soon();
@@ -66,12 +68,15 @@ class Startup {
   void observe_as_joiner();
   void check_reach();
 
+  void store(start_table::Verdict verdict);
+  void greet_and_fail(const Obstacle& obstacle);
   void join(bool has_timeout);
   void on_joined(Joiner::Outcome outcome);
   void on_silence();
   void join_caller();
   void give_way_to(const Successor& other);
   std::string in_words(start_table::Advice advice) const;
+  std::string beside_foreign(start_table::Advice advice) const;
   std::string nobody_responded() const;
   bool did(const OwnData::Done& done) const;
 
@@ -84,6 +89,9 @@ class Startup {
   std::string listens_on_;
 
   start_table::Directory directory_ = start_table::Directory::empty;
+  // These two members are empty unless the node is a member.
+  RefusingMember own_;
+  Verdicts verdicts_;
   start_table::Observation seen_;
   // The next five members hold the details of `seen_`.
   Findings findings_;

@@ -1,6 +1,7 @@
 #include "storage/recovery/forced_reset.hpp"
 
 #include <algorithm>
+#include <filesystem>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -9,6 +10,7 @@
 #include "replication/reset.hpp"
 #include "state/state_machine.hpp"
 #include "storage/archive/after_reset.hpp"
+#include "storage/directory/verdict_files.hpp"
 #include "storage/files/posix_folder.hpp"
 #include "storage/recovery/inspection.hpp"
 #include "storage/write_once.hpp"
@@ -132,6 +134,10 @@ Result<void> force_reset(DataDirectory& directory, const Survivor& survivor, con
   if (written && survivor.has_archive) written = fit_archive_of(directory);
   if (written) written = directory.end_rejoin();
   if (!written) return written;
+  // The verdicts are those of the former cluster. One that cannot be deleted is ignored for that reason.
+  std::error_code ignored;
+  for (const char* name : {verdict_files::refused, verdict_files::served, verdict_files::rivals})
+    std::filesystem::remove(directory.path() / name, ignored);
   Identity identity = survivor.identity;
   identity.cluster = survivor.reset.cluster;
   identity.key = key;

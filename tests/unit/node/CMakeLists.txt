@@ -14,7 +14,7 @@ bellwether_test(node_test
     reading/printer_test.cpp reading/read_laps_test.cpp reading/read_session_test.cpp reading/tails_test.cpp
     reading/committed_reads_test.cpp reading/partition_reads_test.cpp reading/read_budget_test.cpp
     store/revocations_test.cpp store/watches_test.cpp
-    joining/founding_note_test.cpp
+    joining/contact_test.cpp joining/founding_note_test.cpp joining/start_histories_test.cpp joining/verdicts_test.cpp
     joining/join_messages_test.cpp joining/join_plan_test.cpp joining/member_search_test.cpp joining/other_clusters_test.cpp
     joining/places_test.cpp joining/recovered_elsewhere_test.cpp joining/start_check_test.cpp joining/start_table_test.cpp
     ../replication/table.cpp

@@ -36,6 +36,31 @@ TEST_F(RecoveredElsewhereTest, ANodeWithALeaderGoesOn) {
   EXPECT_EQ(after(milliseconds(2'900), false), Successors());
 }
 
+// A backup was restored onto one node of a running cluster, and the other two exited at the next reboot.
+TEST_F(RecoveredElsewhereTest, ARivalNeverStopsANodeUnlessItIsStartedWithRejoin) {
+  elsewhere.hear(crows);
+  after(milliseconds(0), true);
+  EXPECT_EQ(after(std::chrono::hours(1), false), Successors());
+  const std::vector<std::string> rivals = elsewhere.rivals();
+  for (const bool rejoins : {false, true}) {
+    elsewhere = RecoveredElsewhere({}, rejoins, rivals);
+    elsewhere.hear(crows);
+    after(milliseconds(0), false);
+    EXPECT_EQ(after(std::chrono::hours(1), false), rejoins ? Successors{crows} : Successors());
+  }
+}
+
+// A forgotten leader heard of the recovery just before it stepped down, and then waited for ever.
+TEST_F(RecoveredElsewhereTest, OnlyALeaderThatLastsFiveHeartbeatsMakesARival) {
+  for (const int lasts_ms : {499, 500}) {
+    elsewhere = RecoveredElsewhere({}, false, {}, milliseconds(100));
+    elsewhere.hear(crows);
+    after(milliseconds(0), true);
+    after(milliseconds(lasts_ms), true);
+    EXPECT_EQ(after(std::chrono::hours(1), false), lasts_ms < 500 ? Successors{crows} : Successors());
+  }
+}
+
 TEST_F(RecoveredElsewhereTest, ANodeThatHeardNothingWaitsForEver) {
   EXPECT_EQ(after(milliseconds(0), false), Successors());
   EXPECT_EQ(after(std::chrono::hours(1), false), Successors());
@@ -45,6 +70,13 @@ TEST_F(RecoveredElsewhereTest, WhatIsHeardOfAnAddressIsForgottenWhenAMemberAnswe
   EXPECT_EQ(after(milliseconds(0), false), Successors());
   elsewhere.hear(crows);
   elsewhere.on_member_up(crows.member);
+  EXPECT_EQ(after(std::chrono::hours(1), false), Successors());
+}
+
+TEST_F(RecoveredElsewhereTest, ASuccessorIsForgottenWhenANewMemberHasItsAddress) {
+  EXPECT_EQ(after(milliseconds(0), false), Successors());
+  elsewhere.hear(crows);
+  elsewhere.on_member_up({NodeId{4}, crows.member.address});
   EXPECT_EQ(after(std::chrono::hours(1), false), Successors());
 }
 
@@ -76,6 +108,7 @@ TEST_F(RecoveredElsewhereTest, RejoinDoesNotApplyToARecoveryAfterTheStart) {
   elsewhere.on_member_up(crows.member);
   elsewhere.hear(crows);
   EXPECT_EQ(after(std::chrono::hours(1), true), Successors());
+  EXPECT_EQ(after(std::chrono::hours(1), false), Successors()) << "nor does it at a later outage";
 }
 
 TEST_F(RecoveredElsewhereTest, OfTwoClustersBothAreToldUnlessAPersonHasNamedOne) {

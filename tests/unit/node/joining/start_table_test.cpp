@@ -1,4 +1,4 @@
-// Every combination of the inputs, against the table of docs/internals/consensus.md and against its three rules.
+// Every combination of the inputs, against the table of docs/internals/consensus.md and against its rules.
 #include "node/joining/start_table.hpp"
 
 #include <gtest/gtest.h>
@@ -19,7 +19,7 @@ struct Input : Flags, Observation {
   int number = 0;
 
   Decision decision() const { return decide(directory, *this, *this); }
-  bool is(std::set<Directory> some) const { return some.contains(directory); }
+  bool is(std::initializer_list<Directory> some) const { return std::ranges::count(some, directory) > 0; }
   bool is_empty() const { return directory == Directory::empty; }
   bool is_member() const { return is_lone(directory) || directory == Directory::with_fellows; }
   bool is_former() const { return !is_empty() && !is_member(); }
@@ -30,7 +30,7 @@ struct Input : Flags, Observation {
   bool timed_out() const { return search == Search::timed_out; }
 };
 
-std::vector<Input> all_inputs() {
+std::vector<Input> enumerate_inputs() {
   std::vector<Input> inputs;
   for (int number = 0;; ++number) {
     int rest = number;
@@ -42,11 +42,17 @@ std::vector<Input> all_inputs() {
     input.foreign_at_clusterip = static_cast<Count>(digit(3));
     input.successors = static_cast<Count>(digit(3));
     for (bool* flag : {&input.has_clusterip, &input.may_found, &input.rejoins, &input.has_join_timeout,
-                       &input.is_other_deciding, &input.is_claimed, &input.own_cluster_has_leader})
+                       &input.is_other_deciding, &input.is_claimed, &input.own_cluster_has_leader,
+                       &input.is_foreign_used, &input.was_stopped, &input.was_refused, &input.has_served})
       *flag = digit(2) == 1;
     if (rest > 0) return inputs;
     inputs.push_back(input);
   }
+}
+
+const std::vector<Input>& all_inputs() {
+  static const std::vector<Input> inputs = enumerate_inputs();
+  return inputs;
 }
 
 struct Row {
@@ -55,6 +61,10 @@ struct Row {
 };
 
 Decision exits(Advice advice) { return {Action::exit, advice}; }
+Decision refuses(Advice advice, Verdict verdict = Verdict::none) {
+  return {Action::exit, advice, verdict, true};
+}
+Decision serves(Action action, Verdict verdict) { return {action, Advice::none, verdict}; }
 
 std::vector<Row> table() {
   using I = const Input&;
@@ -64,7 +74,8 @@ std::vector<Row> table() {
       {[](I i) { return i.is({removed}) && !i.rejoins; }, exits(Advice::rejoin_after_removal)},
       {[](I i) { return i.is_member() && i.successors == Count::one && i.rejoins; },
        {Action::join_successor}},
-      {[](I i) { return i.is_member() && i.successors != Count::none; }, exits(Advice::rejoin_successor)},
+      {[](I i) { return i.is_member() && i.successors != Count::none; },
+       refuses(Advice::rejoin_successor, Verdict::stopped_by_successor)},
       {[](I i) { return i.search == Search::not_begun; }, {Action::ask}},
       {[](I i) { return !i.is_member() && i.foreign_at_clusterip == Count::several; },
        exits(Advice::name_one_cluster)},
@@ -79,22 +90,30 @@ std::vector<Row> table() {
       {[](I i) { return (i.is_empty() || i.may_give_up()) && i.is_claimed && i.has_clusterip; },
        exits(Advice::name_the_claimant)},
       {[](I i) { return (i.is_empty() || i.may_give_up()) && i.is_claimed; }, {Action::join_claimant}},
-      {[](I i) { return i.is_empty() && i.may_found; }, {Action::found}},
+      {[](I i) { return i.is_empty() && i.may_found; }, serves(Action::found, Verdict::serves_alone)},
       {[](I i) { return i.is_empty(); }, exits(Advice::start_a_member)},
-      {[](I i) { return i.is_claimed; }, exits(Advice::settle_the_claim)},
-      {[](I i) { return i.is({lone_used}) && i.names_foreign(); }, exits(Advice::choose_a_cluster)},
+      {[](I i) { return i.is_claimed; }, refuses(Advice::settle_the_claim)},
+      {[](I i) { return i.is({lone_unused}) && i.has_clusterip && i.is_other_deciding; }, {Action::ask}},
+      {[](I i) { return is_lone(i.directory) && i.has_clusterip && i.was_refused; },
+       refuses(Advice::choose_a_cluster)},
+      {[](I i) { return is_lone(i.directory) && i.has_served; },
+       serves(Action::resume, Verdict::serves_alone)},
+      {[](I i) { return i.is({lone_used}) && i.names_foreign() && i.is_foreign_used; },
+       refuses(Advice::choose_a_cluster, Verdict::refused_beside_foreign)},
+      {[](I i) { return i.is({lone_used}) && i.names_foreign(); }, refuses(Advice::discard_unused_cluster)},
       {[](I i) { return is_lone(i.directory) && i.has_clusterip && i.is_other_deciding; }, {Action::ask}},
-      {[](I i) { return i.is({with_fellows}) && i.rejoins && !i.own_cluster_has_leader && !i.timed_out(); },
-       {Action::ask}},
-      {[](I) { return true; }, {Action::resume}},
+      {[](I i) { return is_lone(i.directory); }, serves(Action::resume, Verdict::serves_alone)},
+      {[](I i) { return i.rejoins && !i.own_cluster_has_leader && !i.timed_out(); }, {Action::ask}},
+      {[](I i) { return i.was_stopped && !i.own_cluster_has_leader; }, refuses(Advice::rejoin_successor)},
+      {[](I) { return true; }, serves(Action::resume, Verdict::serves)},
   };
 }
 
 TEST(StartTable, TheFirstMatchingRowDecidesAndEachRowIsNeeded) {
   const std::vector<Row> rows = table();
   std::set<const Row*> used;
-  const std::vector<Input> inputs = all_inputs();
-  ASSERT_EQ(inputs.size(), 27'648U);
+  const std::vector<Input>& inputs = all_inputs();
+  ASSERT_EQ(inputs.size(), 442'368U);
   for (const Input& input : inputs) {
     const Row& row = *std::ranges::find_if(rows, [&](const Row& each) { return each.applies(input); });
     ASSERT_EQ(input.decision(), row.decision) << "input " << input.number << ", row " << &row - rows.data();
@@ -132,11 +151,13 @@ TEST(StartTable, ClusteripNeverKeepsANodeWithFellowMembersFromResuming) {
   }
 }
 
-TEST(StartTable, ALoneNodeDoesNotResumeIfItsClusteripLeadsToAForeignCluster) {
+TEST(StartTable, ALoneNodeDoesNotBeginToServeIfItsClusteripLeadsToAForeignCluster) {
   for (const Input& input : all_inputs()) {
     const bool may_be_foreign = input.names_foreign() || input.search == Search::not_begun ||
                                 (input.has_clusterip && input.is_other_deciding);
-    if (!is_lone(input.directory) || !may_be_foreign) continue;
+    const bool has_served =
+        input.is({Directory::lone_used}) && input.has_served && input.search != Search::not_begun;
+    if (!is_lone(input.directory) || !may_be_foreign || has_served) continue;
     ASSERT_NE(input.decision().action, Action::resume) << input.number;
   }
 }

@@ -1,0 +1,31 @@
+#include "node/joining/contact.hpp"
+
+#include <gtest/gtest.h>
+
+namespace bellwether::node::contact_test {
+namespace {
+
+using namespace std::chrono_literals;
+
+TEST(Contacts, ARehearsalIgnoresItsOriginalAtTheDefaultAddress) {
+  EXPECT_EQ(on_contact(Relation::former, Encounter::at_default_clusterip), Reaction());
+  EXPECT_EQ(on_contact(Relation::successor, Encounter::at_default_clusterip),
+            Reaction{.notes_successor = true});
+  EXPECT_TRUE(on_contact(Relation::unrelated, Encounter::at_default_clusterip).reports);
+}
+
+TEST(Contacts, AReportEndsWhenTheAddressJoinsOrTenMinutesAfterTheLastContact) {
+  RecentContacts contacts;
+  const RecentContacts::Clock::time_point now;
+  EXPECT_TRUE(contacts.add({"crows", {}, "name:1", "a:1"}, now));
+  EXPECT_FALSE(contacts.add({"crows", {}, "b:1", "b:1"}, now));
+  EXPECT_FALSE(contacts.add({"crows", {}, "b:1", "b:1"}, now + 5min));
+  EXPECT_EQ(contacts.addresses(now + 9min), "b:1, name:1");
+  contacts.on_member_at("a:1");
+  EXPECT_EQ(contacts.addresses(now + 9min), "b:1");
+  EXPECT_EQ(contacts.addresses(now + 14min), "b:1");
+  EXPECT_EQ(contacts.addresses(now + 15min), "");
+}
+
+}  // namespace
+}  // namespace bellwether::node::contact_test
