@@ -46,6 +46,13 @@ Facts::Archive Archives::find(const std::string& path) const {
   return is_there ? Facts::Archive::is_new : Facts::Archive::none;
 }
 
+bool Archives::has_rotation_of(const std::string& path) const {
+  const auto folder = listed_.find(folder_of(path));
+  if (folder == listed_.end()) return false;
+  const auto next = folder->second.upper_bound(path);
+  return next != folder->second.end() && std::ranges::count(paths_before_rotation(*next), path) > 0;
+}
+
 std::set<std::string> Archives::saved() const {
   std::set<std::string> paths;
   for (const auto& [path, known] : known_) {

@@ -29,6 +29,8 @@ class Archives {
   void end_look(const std::set<std::string>& undecided);
 
   Facts::Archive find(const std::string& path) const;
+  // Returns true if a rotation of this file is compressed, as worker.1.log.1.gz is.
+  bool has_rotation_of(const std::string& path) const;
 
   std::set<std::string> saved() const;
   bool is_saved(const std::string& path) const;

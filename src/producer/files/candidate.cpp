@@ -10,6 +10,9 @@ Result<Candidate> Candidate::of(std::unique_ptr<OpenFile> file, const FileInfo& 
   if (!end) return tl::unexpected(end.error());
   Result<std::string> beginning = beginning_of(candidate.file(), *end);
   if (!beginning) return tl::unexpected(beginning.error());
+  const Result<Fingerprint> tail = tail_at(candidate.file(), *end);
+  if (!tail) return tl::unexpected(tail.error());
+  candidate.end_ = *tail;
   candidate.data_bytes_ = *end;
   candidate.beginning_ = std::move(*beginning);
   return candidate;
@@ -17,6 +20,11 @@ Result<Candidate> Candidate::of(std::unique_ptr<OpenFile> file, const FileInfo& 
 
 bool Candidate::agrees_with(const std::string& beginning) const {
   return beginning_.starts_with(beginning) || beginning.starts_with(beginning_);
+}
+
+bool Candidate::resembles(const FileRecord& record) const {
+  const Content seen = record.seen();
+  return seen.head.bytes > 0 && (has_head(beginning_, seen.head) || (end_.bytes > 0 && end_ == seen.tail));
 }
 
 bool Candidate::begins_like(const Followed& known) const {

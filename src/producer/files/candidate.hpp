@@ -21,9 +21,11 @@ class Candidate {
   const FileInfo& info() const { return info_; }
   // Returns the size of the file without its trailing zeros.
   std::uint64_t data_bytes() const { return data_bytes_; }
-  Fingerprint head() const { return fingerprint_of(beginning_); }
+  const std::string& beginning() const { return beginning_; }
   std::unique_ptr<OpenFile> release() { return std::move(file_); }
 
+  // Returns true if the file begins or ends as the record's file did.
+  bool resembles(const FileRecord& record) const;
   // Returns false if the first bytes prove that the file has nothing in common with `known`.
   bool begins_like(const Followed& known) const;
   // Compares with a file that cannot be read any more, and whose first bytes were `beginning` if that is known.
@@ -43,6 +45,7 @@ class Candidate {
   FileInfo info_;
   std::uint64_t data_bytes_ = 0;
   std::string beginning_;
+  Fingerprint end_;
 };
 
 }  // namespace bellwether::producer::files

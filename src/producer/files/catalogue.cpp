@@ -343,7 +343,7 @@ Result<bool> Catalogue::read_changes(Followed& each) {
 void Catalogue::note_examined(Followed& each, bool log_has_writer) {
   FileRecord& record = each.record;
   const Content& examined = each.examined;
-  if (examined.head.bytes == 0) return;
+  if (examined.head.bytes == 0 || (each.changed_in != looks_ && examined.place == record.size)) return;
   const bool has_grown = examined.place > record.size;
   // A file that was just rotated also grows, but only until its logger has opened the new one.
   if (has_grown && record.size > 0 && is_at_own_path(record))
@@ -408,7 +408,8 @@ void Catalogue::tidy_up(Followed& each) {
     each.missing_since.reset();
   } else {
     if (!each.missing_since) each.missing_since = now_;
-    if (now_ - *each.missing_since < gone_after) return;
+    // The file is certainly gone if another one has its inode number.
+    if (now_ - *each.missing_since < gone_after && !seen_.contains(each.record.id)) return;
     retire(each, Fate::missing);
     // A mount point is empty or absent without its volume.
     const bool has_neighbours =
@@ -436,8 +437,9 @@ void Catalogue::retire(Followed& each, Fate fate) {
   if (fate == Fate::deleted) {
     // The fingerprints serve only to recognize a copy beside the log.
     const Log& log = logs_.at(record.log);
-    const bool has_files = log.listing.current || !log.listing.rotated.empty() ||
-                           archives_.find(log.resolved) != Facts::Archive::none;
+    const bool has_files =
+        log.listing.current || !log.listing.rotated.empty() ||
+        archives_.find(record.path == log.path ? log.resolved : record.path) != Facts::Archive::none;
     record.id = {};
     if (record.content.place == 0 || !has_files) return;
   }

@@ -143,6 +143,7 @@ class Catalogue {
   void keep_positions(Log& log);
   bool welcome(Log& log);
   void conclude(Log& log);
+  void note_vacancy(const Log& log, Followed& each);
   void note_target(const Log& log, Followed& current);
   bool judge(Log& log, Arrival& arrival, Scope scope);
   Undecided& leave_undecided(Log& log, const Seen& seen, const FileInfo& info);
@@ -169,7 +170,7 @@ class Catalogue {
                            Facts& facts);
   Result<Overlap> compare(const Candidate& candidate, Followed& known, bool was_contained);
   Result<void> add_former_matches(const Log& log, const Arrival& arrival, const Candidate& candidate,
-                                  Facts& facts);
+                                  Scope scope, Facts& facts);
 
   FileSystem& files_;
   Options options_;

@@ -160,10 +160,9 @@ std::vector<Catalogue::Arrival> Catalogue::arrivals_of(const Log& log, Scope sco
   return arrivals;
 }
 
-// A log such as app.1.log may get a copy of app.log as its new file, and any log may come out of its archive.
+// A log such as app.1.log may get a copy of app.log as its new file.
 bool Catalogue::may_become_copy(const Log& log) {
-  return archives_.find(log.resolved) != Facts::Archive::none ||
-         (!log.is_named && log.was_looked_at && !logs_above(log, log.path).empty());
+  return !log.is_named && log.was_looked_at && !logs_above(log, log.path).empty();
 }
 
 // Several files may begin like the log, if somebody has copied it by hand too. The longest has all that it had.
@@ -217,6 +216,7 @@ void Catalogue::conclude(Log& log) {
       any_file(log, [](const Followed& each) { return each.is_last() && each.record.size > 0; });
   for (const auto& each : log.files) {
     FileRecord& record = each->record;
+    if (!each->is_gone && !record.is_ignored) note_vacancy(log, *each);
     if (each->is_displaced && !each->is_gone) {
       retire(*each, Fate::deleted);
       say_lost(*each, "was truncated or rewritten");
@@ -233,6 +233,14 @@ void Catalogue::conclude(Log& log) {
   std::ranges::stable_partition(log.files, [](const auto& each) { return !each->is_last(); });
   std::erase_if(log.undecided, [&](const auto& each) { return each.second.judged_in != looks_; });
   log.was_looked_at = true;
+}
+
+void Catalogue::note_vacancy(const Log& log, Followed& each) {
+  FileRecord& record = each.record;
+  const auto has_name = [&](const Seen& seen) { return seen.path == record.path && seen.info.size > 0; };
+  const bool is_vacant = each.is_lost() && is_at_own_path(record) &&
+                         (record.was_vacated || std::ranges::none_of(log.listing.rotated, has_name));
+  has_changed_ = std::exchange(record.was_vacated, is_vacant) != is_vacant || has_changed_;
 }
 
 void Catalogue::note_target(const Log& log, Followed& current) {
@@ -262,7 +270,8 @@ bool Catalogue::judge(Log& log, Arrival& arrival, Scope scope) {
         return Candidate::of(std::move(file), info);
       });
   // The skipped file may have been overwritten since the listing, or have lost its inode number to this one.
-  if (candidate && arrival.skipped != nullptr && !fits(candidate->file(), arrival.skipped->record.content).value_or(true))
+  if (candidate && arrival.skipped != nullptr &&
+      !fits(candidate->file(), arrival.skipped->record.content).value_or(true))
     retire(*std::exchange(arrival.skipped, nullptr), Fate::deleted);
   Result<Facts> facts =
       candidate ? facts_of(log, arrival, *candidate, scope) : tl::unexpected(candidate.error());
@@ -340,7 +349,8 @@ Result<void> Catalogue::carry_out(Log& log, const Arrival& arrival, Candidate& c
   }
   FileRecord& record = added.record;
   // Without a birth time, only the head recognizes the file if it is closed before the next round.
-  if (record.born_ns == 0 && facts.name != Facts::Name::log) record.content.head = candidate.head();
+  if (record.born_ns == 0 && facts.name != Facts::Name::log)
+    record.content.head = fingerprint_of(candidate.beginning());
   if (arrival.live_log) {
     record.origin = arrival.live_log->origin;
     record.own_path = arrival.live_log->own_path;
@@ -365,7 +375,7 @@ Result<void> Catalogue::continue_record(Followed& lost, const Arrival& arrival, 
   const std::uint64_t place = match.shared_bytes.value_or(std::min(record.content.place, end));
   const Result<Content> content = content_up_to(candidate.file(), place);
   if (!content) return tl::unexpected(content.error());
-  if (verdict.is_doubtful && place > 0) {
+  if (verdict.is_doubtful && place > 0 && !std::exchange(lost.was_announced, true)) {
     say_(arrival.seen.path + " begins like the file that " + record.path + " was, so its first " +
          std::to_string(place) + " bytes are skipped as shipped");
   }
@@ -378,6 +388,7 @@ Result<void> Catalogue::continue_record(Followed& lost, const Arrival& arrival, 
          " lacks some or all of them: those are lost");
     note_loss();
   }
+  record.is_live = record.is_live || (match.had_name && match.is_at_own_path && end > match.size);
   if (arrival.skipped != nullptr) drop(*arrival.skipped);
   unclaim(lost);
   close(lost);
@@ -458,7 +469,7 @@ void Catalogue::adopt(Followed& each, Candidate& candidate, bool is_written_to) 
   open_files_ += 1;
   each.is_listed = each.is_stale = true;
   each.missing_since.reset();
-  each.beginning.clear();
+  each.beginning = candidate.beginning();
   each.examined = {};
   claim(each);
   if (!is_written_to && examine(each) && !each.is_stale && !each.is_displaced) note_examined(each, false);
@@ -479,7 +490,8 @@ Followed* Catalogue::find_near(Log& log, const Seen& seen, std::uint32_t key) {
 // An edit makes a finished file look new, so the file goes after the last older one, wherever that stands.
 void Catalogue::insert_by_age(Log& log, std::unique_ptr<Followed> file) {
   const auto older = std::find_if(log.files.rbegin(), log.files.rend(), [&](const auto& each) {
-    return !each->record.is_ignored && !each->is_gone && each->info.modified_ns != 0 && each->info.modified_ns <= file->info.modified_ns;
+    return !each->record.is_ignored && !each->is_gone && each->info.modified_ns != 0 &&
+           each->info.modified_ns <= file->info.modified_ns;
   });
   // A file that this run has not found has no time, and stays in front.
   const auto has_time = [](const auto& each) { return each->info.modified_ns != 0; };

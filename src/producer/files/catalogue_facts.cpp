@@ -25,6 +25,7 @@ Match match_of(const Overlap& overlap, const FileRecord& record, const Seen& see
   match.had_name = name_of(record.path) == name_of(seen.path);
   match.was_log = is_current_by_name(record) || names_before_rotation(name_of(record.path)).empty() ||
                   (is_at_own_path(record) && is_named_after(seen.path, record.own_path));
+  match.is_at_own_path = is_at_own_path(record);
   match.size = record.seen().place;
   match.is_unfinished = record.size > record.content.place;
   const bool is_of_log = record.origin.empty() && !record.is_live;
@@ -32,6 +33,16 @@ Match match_of(const Overlap& overlap, const FileRecord& record, const Seen& see
       is_named_after(seen.path, record.own_path) || is_named_after(seen.path, record.path) ||
       (is_of_log && (is_named_after(seen.path, record.log) || is_named_after(seen.path, resolved)));
   return match;
+}
+
+// An editor never leaves a name empty, and its new file cannot have the inode number of the one that it reads. So
+// those two signs show a logger that has begun its file anew.
+void add_predecessor(const FileRecord& record, const Candidate& candidate, Facts& facts) {
+  const bool resembles = candidate.resembles(record);
+  const bool is_begun_anew = !resembles && !record.is_ignored && is_at_own_path(record) &&
+                             (record.was_vacated || record.id.inode == candidate.info().id.inode);
+  facts.resembles_predecessor = facts.resembles_predecessor || resembles;
+  facts.replaces_rotation = facts.replaces_rotation || (!is_current_by_name(record) && !is_begun_anew);
 }
 
 // Returns the record that had the name when the log was last settled, and still has it.
@@ -67,7 +78,8 @@ void add_facts_of_log(const Log& log, const Seen& seen, bool is_of_live_log, Fac
     // An empty log may have been filled, copied and truncated unnoticed, and then it is newer than the copy.
     // A log without a record may also be new, and its logger may have gone on in the renamed file.
     const auto born_ns = static_cast<std::int64_t>(seen.info.born_ns);
-    const auto made_ns = unmoved == nullptr && born_ns != 0 ? born_ns : std::max(seen.info.modified_ns, born_ns);
+    const auto made_ns =
+        unmoved == nullptr && born_ns != 0 ? born_ns : std::max(seen.info.modified_ns, born_ns);
     facts.is_beside_empty_log = facts.may_have_rotated;
     facts.may_have_rotated = facts.may_have_rotated && made_ns <= *changed_ns;
   } else if (unmoved != nullptr) {
@@ -104,12 +116,14 @@ std::string Catalogue::path_as_other_log(const Log& log, const Seen& seen) {
 // kind to which an unknown file belongs, or null.
 const FileRecord* Catalogue::live_log_at(const Log& log, const Seen& seen) const {
   const std::string& path = seen.rotated_from.empty() ? seen.path : seen.rotated_from;
+  const bool has_rotations =
+      archives_.has_rotation_of(path) ||
+      std::ranges::find(log.listing.rotated, path, &Seen::rotated_from) != log.listing.rotated.end();
   const auto is_it = [&](const FileRecord& record) {
     if (record.is_ignored || record.own_path.empty() || record.log != log.path ||
         name_of(record.own_path) != name_of(path))
       return false;
-    return (is_at_own_path(record) && (record.is_live || !seen.rotated_from.empty())) ||
-           is_named_after(record.path, path);
+    return (is_at_own_path(record) && (record.is_live || has_rotations)) || is_named_after(record.path, path);
   };
   for (const auto& each : log.files) {
     if (is_it(each->record)) return &each->record;
@@ -160,6 +174,8 @@ Result<Facts> Catalogue::facts_of(Log& log, Arrival& arrival, const Candidate& c
     facts.waiting_for = now_ - file.since;
     if (file.info == seen.info) facts.quiet_for = now_ - file.unchanged_since;
   }
+  // A stop ships what the logs have at that moment.
+  if (is_last_look_ && arrival.is_current) facts.quiet_for = complete_after;
   std::vector<Log*> related;
   // The user may name a file that is a copy of another log.
   if (!arrival.is_current || (!log.is_named && log.was_looked_at)) related = logs_above(log, seen.path);
@@ -168,9 +184,8 @@ Result<Facts> Catalogue::facts_of(Log& log, Arrival& arrival, const Candidate& c
     if (const auto added = add_matches(*each, arrival, candidate, scope, facts); !added)
       return tl::unexpected(added.error());
   }
-  if (scope == Scope::lost_records || (arrival.is_current && facts.archive == Facts::Archive::none))
-    return facts;
-  return add_former_matches(log, arrival, candidate, facts).map([&] { return facts; });
+  if (arrival.is_current && facts.archive == Facts::Archive::none) return facts;
+  return add_former_matches(log, arrival, candidate, scope, facts).map([&] { return facts; });
 }
 
 Result<void> Catalogue::add_matches(Log& log, const Arrival& arrival, const Candidate& candidate, Scope scope,
@@ -178,8 +193,7 @@ Result<void> Catalogue::add_matches(Log& log, const Arrival& arrival, const Cand
   for (const auto& each : log.files) {
     const FileRecord& record = each->record;
     if (each->is_gone || record.is_ignored || (scope == Scope::lost_records && !each->is_lost())) continue;
-    if (each->is_lost() && record.path == arrival.seen.path && !is_current_by_name(record))
-      facts.replaces_rotation = true;
+    if (each->is_lost() && record.path == arrival.seen.path) add_predecessor(record, candidate, facts);
     if (!candidate.begins_like(*each)) continue;
     const bool was_contained =
         arrival.skipped != nullptr && !facts.has_grown && arrival.skipped->record.copy_of == record.key;
@@ -223,15 +237,19 @@ Result<Overlap> Catalogue::compare(const Candidate& candidate, Followed& known, 
     lost.has_head = lost.has_head || overlap->has_head;
     lost.is_contained = overlap->is_contained;
     lost.is_shorter = false;
+    const std::uint64_t shared =
+        overlap->is_contained ? candidate.data_bytes() : overlap->shared_bytes.value_or(0);
+    if (lost.end == Overlap::End::same && shared < known.examined.place) lost.end = Overlap::End::not_reached;
     return lost;
   });
 }
 
 Result<void> Catalogue::add_former_matches(const Log& log, const Arrival& arrival, const Candidate& candidate,
-                                           Facts& facts) {
+                                           Scope scope, Facts& facts) {
   for (const FileRecord& record : former_.records()) {
     const bool had_name = record.path == arrival.seen.path || record.path == arrival.own_path;
-    if (had_name && !is_current_by_name(record)) facts.replaces_rotation = true;
+    if (had_name) add_predecessor(record, candidate, facts);
+    if (scope == Scope::lost_records) continue;
     if (!had_name && (record.is_ignored || record.log != log.path)) continue;
     Result<Overlap> overlap = candidate.compare_with_lost(record);
     if (!overlap) return tl::unexpected(overlap.error());

@@ -1,6 +1,7 @@
 #include "producer/files/identity.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace bellwether::producer::files {
 namespace {
@@ -37,7 +38,7 @@ bool is_proof(const Facts& facts, const Match& match) {
   const bool is_restored = facts.archive != Archive::none || facts.is_backdated;
   if (is_restored && match.is_contained && facts.name != Name::log) return true;
   if (match.had_name && facts.name != Name::log && match.source == Source::missing &&
-      match.shared_bytes == facts.data_bytes)
+      match.end == Match::End::same && (facts.data_bytes == match.size || !facts.may_have_rotated))
     return true;
   if (!match.is_namesake) return false;
   // A file that was compressed before it was shipped has come back.
@@ -66,7 +67,11 @@ std::optional<std::size_t> best_match(const Facts& facts, const auto& is_wanted)
   for (std::size_t index = 0; index < facts.matches.size(); ++index) {
     const Match& match = facts.matches[index];
     if (!is_wanted(match) || !is_proof(facts, match)) continue;
-    if (!best || match.shared_bytes > facts.matches[*best].shared_bytes) best = index;
+    // A header is contained in many files, but only the log itself is being copied.
+    const auto rank = [](const Match& each) {
+      return std::pair(each.is_contained && each.source == Source::written, each.shared_bytes);
+    };
+    if (!best || rank(match) > rank(facts.matches[*best])) best = index;
   }
   return best;
 }
@@ -84,9 +89,12 @@ bool is_successor(const Facts& facts, const Match& match) {
   if (!is_lost(match) || facts.skipped_as == SkipReason::older) return false;
   if (match.had_name) {
     if (match.source == Source::truncated) return false;
-    // The name of a rotation is used again, so only the same content counts there.
-    if (facts.name != Name::log)
-      return !match.is_open && match.end == Match::End::same && facts.data_bytes == match.size;
+    // A rotation uses the name again, so a longer file then counts only for a record that may be a log's.
+    if (facts.name != Name::log) {
+      const bool may_be_longer =
+          match.is_at_own_path && (facts.is_dated || !facts.may_have_rotated || match.has_full_head);
+      return match.end == Match::End::same && (facts.data_bytes == match.size || may_be_longer);
+    }
     // An editor may have changed the lines after the position.
     return match.end == Match::End::same || (!match.is_open && match.shared_bytes >= head_bytes_max);
   }
@@ -95,6 +103,9 @@ bool is_successor(const Facts& facts, const Match& match) {
   // Only a log goes on growing, so a longer file just has the same header as a rotation.
   if (!match.was_log && !match.was_contained && facts.data_bytes != match.size) return false;
   if (match.source == Source::missing) {
+    if (facts.data_bytes != match.size &&
+        (facts.resembles_predecessor || has_archive(facts) || facts.is_backdated))
+      return false;
     return match.end == Match::End::same && facts.name != Name::log && !match.is_open &&
            (!facts.skipped_as || match.was_contained);
   }
@@ -131,8 +142,8 @@ Verdict classify_log(const Facts& facts) {
   });
   if (copy) return skip(SkipReason::copy, copy);
   const auto is_archived = [](const Match& match) { return match.had_name && match.has_head; };
-  if (facts.archive == Archive::is_known && std::ranges::any_of(facts.matches, is_archived) &&
-      may_be_unfinished(facts))
+  if (facts.archive == Archive::is_known &&
+      (facts.data_bytes == 0 || std::ranges::any_of(facts.matches, is_archived)) && may_be_unfinished(facts))
     return {.kind = Kind::wait};
   const auto archived = best_match(facts, [&](const Match& match) {
     return match.had_name && match.shared_bytes &&
@@ -142,12 +153,14 @@ Verdict classify_log(const Facts& facts) {
   return archived ? ship_rest(facts, *archived) : Verdict{.kind = Kind::ship};
 }
 
-// Rule 4. A number is used again by each rotation, so it proves nothing if the log may have been rotated. An
-// archive that is new in that case is logrotate's, which is compressing a file that was never shipped.
+// Rule 4. If the log may have been rotated, the name alone proves nothing: each rotation uses the numbers again,
+// and a second one on the same day uses the date. An archive that is new in that case is logrotate's.
 bool takes_former_name(const Facts& facts) {
   if (!facts.may_have_rotated) return facts.replaces_rotation || facts.archive != Archive::none;
-  return facts.is_dated && (facts.replaces_rotation || facts.archive == Archive::is_known ||
-                            facts.archive == Archive::was_removed);
+  if (!facts.is_dated) return false;
+  if (facts.archive == Archive::was_removed || (facts.archive == Archive::is_known && facts.is_backdated))
+    return true;
+  return facts.resembles_predecessor && (facts.replaces_rotation || facts.archive == Archive::is_known);
 }
 
 // Returns the verdict on a file that is no copy, if rule 4 has one.
@@ -191,8 +204,15 @@ Verdict classify_beside_log(const Facts& facts) {
   };
   if (facts.name == Name::rotation && best_match(facts, is_short_copy))
     return skip(SkipReason::copy, {}, true);
-  const auto rest = best_match(
-      facts, [](const Match& match) { return match.shared_bytes && match.end == Match::End::same; });
+  const auto rest = best_match(facts, [&](const Match& match) {
+    // A missed rotation begins like each file of its log that has only the header.
+    const bool is_finished =
+        match.source == Source::rotated || (match.source == Source::former && !match.is_unfinished);
+    if (facts.may_have_rotated && is_finished && !match.had_name && !facts.is_backdated &&
+        facts.archive == Archive::none)
+      return false;
+    return match.shared_bytes && match.end == Match::End::same;
+  });
   if (const auto verdict = skip_until_it_grows(facts, rest ? &facts.matches[*rest] : nullptr))
     return *verdict;
   if (facts.is_behind_link && facts.is_older_than_all_shipped && !facts.has_grown)

@@ -63,6 +63,8 @@ struct Match : Overlap {
   bool is_namesake = false;
   // The record's file had the very name that the unknown file has.
   bool had_name = false;
+  // The record's file still had the name under which it may be a log of its own.
+  bool is_at_own_path = false;
   // The record's file was last seen as the log itself, and with lines that are not shipped.
   bool was_log = false;
   bool is_unfinished = false;
@@ -111,6 +113,8 @@ struct Facts {
 
   // A finished rotation had this name, and is gone.
   bool replaces_rotation = false;
+  // The file begins or ends like one that had its name.
+  bool resembles_predecessor = false;
   // This is about the file's name with an ending such as .gz. A new archive has come since the previous look.
   enum class Archive { none, is_new, is_known, was_removed };
   Archive archive = Archive::none;

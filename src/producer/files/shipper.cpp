@@ -333,7 +333,12 @@ bool Shipper::take_piece(Followed& each, TimePoint now) {
   if (options_.machine) request.origin = printable(*options_.machine + " " + path) + ": ";
   Result<std::optional<Piece>> read = reader_.next(*each.file, request);
   if (!read) return on_unreadable(each, read.error()), false;
-  if (!*read || !catalogue_.is_as_examined(each)) return false;
+  if (!catalogue_.is_as_examined(each)) return false;
+  if (!*read) {
+    // A logger may take back an unfinished line, such as the last bracket of a JSON array, and that is no truncation.
+    each.record.end = {};
+    return false;
+  }
   Piece& piece = **read;
   if (piece.begins_long_line) {
     catalogue_.note_loss();

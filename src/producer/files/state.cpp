@@ -76,6 +76,7 @@ std::string text_of(const FileRecord& file, const std::string& prefix) {
   if (file.own_path != file.origin) text += prefix + "#own " + escaped(file.own_path) + "\n";
   if (file.born_ns != 0) text += prefix + words({{"#born", file.born_ns}}) + "\n";
   if (file.size != 0) text += prefix + words({{"#size", file.size}}) + " " + text_of(file.end) + "\n";
+  if (file.was_vacated) text += prefix + "#vacated\n";
   if (file.is_live) text += prefix + "#live\n";
   if (file.skip_reason != SkipReason::unknown)
     text += prefix + "#skipped " + std::string(skip_reasons.at(static_cast<std::size_t>(file.skip_reason))) +
@@ -198,6 +199,7 @@ bool read_line_of_file(std::string_view text, std::vector<FileRecord>& files) {
   if (kind == "#own") files.back().own_path = unescaped(line.rest());
   if (kind == "#born") line.number(files.back().born_ns);
   if (kind == "#size") read_size(line, files.back());
+  if (kind == "#vacated") files.back().was_vacated = true;
   if (kind == "#live") files.back().is_live = true;
   if (const auto reason = std::ranges::find(skip_reasons, line.rest());
       kind == "#skipped" && reason != skip_reasons.end())

@@ -54,6 +54,8 @@ struct FileRecord {
   // The file has grown under its own path, so it is a log and no finished rotation.
   // An ignored file with this mark is judged again when it grows, whatever its name.
   bool is_live = false;
+  // The file is lost, and a look has found its own path empty.
+  bool was_vacated = false;
   bool is_inside_line = false;  // the place is in the middle of a line that is left out
   // It is not read, and noted only so that it is not taken for a new file: it is older than the first start, or a copy.
   // If it might be a log of its own, its position is the size at which it was judged. Otherwise that is 0.
@@ -62,7 +64,9 @@ struct FileRecord {
   SkipReason skip_reason = SkipReason::unknown;
 
   // Returns the content that was seen, whether it is shipped or not.
-  Content seen() const { return size >= content.place ? Content{size, content.head, end} : content; }
+  Content seen() const {
+    return size >= content.place && end.bytes > 0 ? Content{size, content.head, end} : content;
+  }
   friend bool operator==(const FileRecord&, const FileRecord&) = default;
 };
 

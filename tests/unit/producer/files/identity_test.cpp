@@ -102,11 +102,13 @@ TEST(FileIdentity, AFileThatALinkMovesThroughIsAPartOfTheLog) {
   EXPECT_EQ(classify(facts).reason, SkipReason::older);
 }
 
-TEST(FileIdentity, ANumberIsUsedAgainByRotationsButADateIsNot) {
+TEST(FileIdentity, AfterARotationOnlyADatedNameWithSimilarContentShowsAnEdit) {
   Facts facts = beside_log();
   facts.may_have_rotated = facts.replaces_rotation = true;
   EXPECT_EQ(classify(facts).kind, Kind::ship);
   facts.is_dated = true;
+  EXPECT_EQ(classify(facts).kind, Kind::ship);
+  facts.resembles_predecessor = true;
   EXPECT_EQ(classify(facts).reason, SkipReason::replacement);
 }
 

@@ -170,11 +170,17 @@ class Logger {
   void edit() {
     Generation* file = any(false);
     if (is_busy() || file == nullptr || !world_.may_destroy || !may_edit() || style == Style::daily) return;
-    if (file->lines.empty()) return;
+    const auto had_only_header = [](const Generation& each) {
+      return each.is_destroyed && each.lines.empty();
+    };
+    if (file->lines.empty() || !is_anchored() ||
+        (!header.empty() && std::ranges::any_of(generations, had_only_header)))
+      return;
     const std::string line = file->lines[world_.pick(static_cast<int>(file->lines.size()))].text + "\n";
     std::string text = files().text(file->path);
     if (const auto at = text.find(line); at != std::string::npos) text.erase(at, line.size());
     file->was_rewritten = is_editing_ = true;
+    needs_anchor_ = true;
     later("write the edited " + file->path, [=, this] { files().append(file->path + "~sed", text); });
     later("replace " + file->path,
           [=, this] { files().rename(file->path + "~sed", file->path), destroy(*file); });
@@ -220,7 +226,8 @@ class Logger {
       return !is_named_like_rotation(path) || (file.opened_at > world_.started_at && !file.lines.empty() &&
                                                file.lines.front().written_at <= world_.seen_until);
     };
-    return world_.started_at == 0 || (world_.files.has_birth_times && std::ranges::any_of(generations, is_kept));
+    return world_.started_at == 0 ||
+           (world_.files.has_birth_times && std::ranges::any_of(generations, is_kept));
   }
   bool is_anchored() const {
     return has_seen_lines() || (is_open_ && is_blank() && world_.files.has_birth_times &&
@@ -228,7 +235,8 @@ class Logger {
   }
   bool is_edit_unseen() {
     is_editing_ = is_editing_ && !is_seen();
-    return is_editing_ && !has_unique_names();
+    needs_anchor_ = needs_anchor_ && is_editing_;
+    return is_editing_ && (needs_anchor_ || !has_unique_names());
   }
 
   std::string rotated_name(int number) const {
@@ -334,6 +342,7 @@ class Logger {
   bool is_inside_line_ = false;
   bool is_paused_ = false;
   bool is_editing_ = false;
+  bool needs_anchor_ = false;
 };
 
 }  // namespace bellwether::producer::files

@@ -71,6 +71,81 @@ TEST_F(RotatedFiles, ANumberedLogKeepsItsLinesOriginAndPartitionAtItsOwnRotation
   EXPECT_THAT(shipping.said, IsEmpty());
 }
 
+TEST_F(RotatedFiles, ANumberedLogThatWasNeverSeenToGrowIsShippedAfterItsOwnCompressedRotation) {
+  shipping.options.machine = "m";
+  files.append(worker, "one\n");
+  write(app, "app\n");
+  files.append(worker + ".1.gz", "compressed");
+  files.create(worker);
+  write(worker, "two\n");
+  EXPECT_EQ(shipping.log.back(), "m " + worker + ": two");
+}
+
+TEST_F(RotatedFiles, ANumberedLogThatAJobWritesAnewIsShipped) {
+  files.append(worker, "one\n");
+  write(app, "app\n");
+  shipping.kill();
+  files.truncate(worker);
+  write(worker, "two\n");
+  EXPECT_THAT(shipping.log, ElementsAre("one", "app", "two"));
+}
+
+TEST_F(RotatedFiles, ALongerCopyInThePlaceOfADailyFileKeepsItsOrigin) {
+  shipping.options.machine = "m";
+  files.append(daily, "one\n");
+  write(app, "app\n");
+  files.append("/copy", "one\ntwo\n");
+  files.rename("/copy", daily);
+  ship();
+  EXPECT_EQ(shipping.log.size(), 3U);
+  EXPECT_EQ(shipping.log.back(), "m " + daily + ": two");
+}
+
+TEST_F(RotatedFiles, AnEmptyLogBesideAnOldArchiveIsFollowed) {
+  files.append(app + ".gz", "compressed");
+  files.create(app);
+  ship();
+  shipping.kill();
+  files.append(app, "one\n");
+  files.copy(app, app + ".1");
+  files.truncate(app);
+  ship();
+  EXPECT_THAT(shipping.log, ElementsAre("one"));
+}
+
+TEST_F(RotatedFiles, ManyMissedRotationsAreNotComparedInPairs) {
+  write(app, "first\n");
+  files.remove(app);
+  for (int day = 100; day < 200; ++day)
+    files.append("/log/app-20270" + std::to_string(day) + ".log", std::to_string(day) + "\n");
+  int accesses = 0;
+  files.on_access = [&] { ++accesses; };
+  shipping.shipper().look(TimePoint());
+  EXPECT_LT(accesses, 100 * 50);
+}
+
+TEST_F(RotatedFiles, ASecondRotationOnTheSameDayIsShipped) {
+  write(app, "one\n");
+  files.rename(app, daily);
+  ship();
+  shipping.kill();
+  files.append(app, "two\n");
+  files.rename(app, daily);
+  ship();
+  EXPECT_THAT(shipping.log, ElementsAre("one", "two"));
+}
+
+TEST_F(RotatedFiles, AnUnfinishedLineThatIsTakenBackIsNoLoss) {
+  const std::string line = std::string(150, 'x') + "\n";
+  std::string text;
+  for (int lines = 0; lines < 8; ++lines) text += line;
+  write(app, text + "]");
+  files.resize(app, text.size());
+  write(app, "last\n]");
+  EXPECT_EQ(shipping.log.size(), 9U);
+  EXPECT_THAT(shipping.said, IsEmpty());
+}
+
 TEST_F(RotatedFiles, ARotationOfTheFirstStartIsNotShippedAgainAfterAnEdit) {
   files.append(daily, "secret\nold\n");
   write(app, "new\n");

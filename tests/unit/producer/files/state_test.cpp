@@ -28,7 +28,7 @@ State example() {
   copy.own_path = "/var/log/app.2.log";
   copy.size = 6000;
   copy.end = {256, 8};
-  copy.is_live = true;
+  copy.is_live = copy.was_vacated = true;
   copy.skip_reason = SkipReason::replacement;
   state.archives = {"/var/log/app.3.log"};
   copy.born_ns = 1'800'000'000'000'000'001;
