@@ -179,6 +179,22 @@ class ConsumerProtocol(BackupTest):
             member.leave()
             self.assertEqual(0, commit(tool, group, "orders", 3), "a refused tool is not fenced")
 
+    def test_a_fenced_member_commits_after_it_has_joined_over_another_connection(self) -> None:
+        """franz-go joins over a connection of its own, so none of its commits succeeded after a restore."""
+        self.start()
+        self.append(self.leader, "one")
+        self.append(self.leader, "two")
+        self.back_up()
+        old = Member(self.kafka, "billing", ["messages"]).join_alone()
+        self.leader.kill()
+        self.restore()
+        old.kafka = self.connect()
+        self.assertEqual(UNKNOWN_MEMBER_ID, old.heartbeat())
+        new = Member(self.connect(), "billing", ["messages"]).join_alone()
+        self.assertEqual(UNKNOWN_MEMBER_ID, commit(old.kafka, log="messages", offset=2, **old.name))
+        self.assertEqual(0, commit(old.kafka, log="messages", offset=1, **new.name))
+        self.assertEqual({("messages", 0): 1}, places(old.kafka, "billing"))
+
     @with_apache_kafka
     def test_the_tools_of_kafka_describe_reset_and_delete_a_group(self) -> None:
         def tool(name: str, words: str) -> str:

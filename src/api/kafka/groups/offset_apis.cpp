@@ -342,8 +342,9 @@ void commit_offsets(const RuntimePtr& runtime, const ContextPtr& context,
 void queue_commit(const RuntimePtr& runtime, const ContextPtr& context, OffsetCommitRequest request) {
   if (exceeds_cluster_size(request.topics))
     return respond_to_commit(context, std::move(request), {}, Code::invalid_commit_offset_size);
-  // The positions of a fenced consumer may belong to a log that a restore has lost.
-  if (context->client().fenced_groups.contains(request.group_id))
+  // The positions of a fenced consumer may belong to a log that a restore has lost. The group itself checks a commit
+  // that has a generation, whose member may have joined again over another connection, as that of franz-go does.
+  if (request.generation_id < 0 && context->client().fenced_groups.contains(request.group_id))
     return respond_to_commit(context, std::move(request), {}, Code::unknown_member_id);
   auto queue = context->client().commits.lock();
   if (!queue) queue = std::make_shared<CommitQueue>(std::bind_front(&commit_offsets<MergedCommit>, runtime));
