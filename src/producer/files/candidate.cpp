@@ -3,6 +3,12 @@
 #include <utility>
 
 namespace bellwether::producer::files {
+namespace {
+
+// A position that was moved back has no tail, and an empty fingerprint would fit every file.
+bool has_fingerprint(const Content& content) { return content.place == 0 || content.tail.bytes > 0; }
+
+}  // namespace
 
 Result<Candidate> Candidate::of(std::unique_ptr<OpenFile> file, const FileInfo& info) {
   Candidate candidate(std::move(file), info);
@@ -43,7 +49,8 @@ Result<Overlap> Candidate::compare_with_lost(const FileRecord& record, const std
       has_head(beginning_, content.head) || (beginning_.size() < content.head.bytes &&
                                              (beginning.empty() ? was_contained : agrees_with(beginning)));
   if (!overlap.has_head) return overlap;
-  const Result<bool> has_end = info_.size >= content.place ? has_tail(*file_, content) : false;
+  const Result<bool> has_end =
+      info_.size >= content.place && has_fingerprint(record.seen()) ? has_tail(*file_, content) : false;
   if (!has_end) return tl::unexpected(has_end.error());
   if (*has_end) overlap.shared_bytes = content.place;
   if (const Content seen = record.seen(); info_.size >= seen.place) {
@@ -75,7 +82,7 @@ Result<Overlap> Candidate::compare_with_open(const Followed& known, const OpenFi
   // A truncation goes unnoticed if the log had only its header, and the logger writes that again. The copy then
   // has what the previous look has seen, but not what this one has.
   for (const Content& part : {known.examined, known.record.seen()}) {
-    const Result<bool> has_part = fits(*file_, part);
+    const Result<bool> has_part = has_fingerprint(part) ? fits(*file_, part) : false;
     if (!has_part) return tl::unexpected(has_part.error());
     if (!*has_part) continue;
     overlap.shared_bytes = part.place;

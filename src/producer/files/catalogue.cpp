@@ -453,6 +453,8 @@ bool Catalogue::rewind_missing(std::uint32_t key, std::uint64_t place) {
   if (former == nullptr || !may_return(*former)) return false;
   if (place >= former->content.place) return true;
   FileRecord record = *former;
+  record.size = former->seen().place;
+  record.end = former->seen().tail;
   record.content = {place, record.content.head, {}};
   record.is_inside_line = false;
   if (Followed* gone = find(key)) gone->record = record;

@@ -358,7 +358,7 @@ Result<void> Catalogue::carry_out(Log& log, const Arrival& arrival, Candidate& c
     put_before_own_log(log, added);
   } else if (!is_own_log && !is_link_to_rotation(log.path, log)) {
     record.own_path = arrival.own_path;
-    record.is_live = facts.has_grown && !record.own_path.empty();
+    record.is_live = facts.has_grown && !facts.was_skipped_after_rotation && !record.own_path.empty();
     // A file that is there at the first look might be another log, so it keeps its own name as the origin.
     if (!log.was_looked_at) record.origin = arrival.own_path;
   }

@@ -87,6 +87,8 @@ struct Seen {
 struct Listing {
   std::optional<Seen> current;
   std::vector<Seen> rotated;
+  // The folder had these names, but their files were not found a moment later.
+  std::vector<std::string> vanished;
 };
 
 // Describes a file that waits for its verdict.

@@ -42,8 +42,8 @@ bool is_proof(const Facts& facts, const Match& match) {
     return true;
   if (!match.is_namesake) return false;
   // A file that was compressed before it was shipped has come back.
-  if (match.source == Source::former && match.end == Match::End::same && facts.name != Name::log &&
-      (match.is_unfinished || (is_restored && match.was_log)))
+  if ((match.source == Source::former || match.source == Source::missing) && match.end == Match::End::same &&
+      facts.name != Name::log && (match.is_unfinished || (is_restored && match.was_log)))
     return true;
   switch (match.source) {
     case Source::written:
@@ -103,9 +103,10 @@ bool is_successor(const Facts& facts, const Match& match) {
   // Only a log goes on growing, so a longer file just has the same header as a rotation.
   if (!match.was_log && !match.was_contained && facts.data_bytes != match.size) return false;
   if (match.source == Source::missing) {
-    if (facts.data_bytes != match.size &&
-        (facts.resembles_predecessor || has_archive(facts) || facts.is_backdated))
-      return false;
+    // An edited or decompressed rotation also begins like a log that had only its header.
+    const bool is_old = facts.resembles_predecessor || has_archive(facts) ||
+                        (facts.archive == Archive::was_removed && facts.is_backdated);
+    if (facts.data_bytes != match.size && is_old) return false;
     return match.end == Match::End::same && facts.name != Name::log && !match.is_open &&
            (!facts.skipped_as || match.was_contained);
   }
@@ -141,7 +142,10 @@ Verdict classify_log(const Facts& facts) {
     return match.is_namesake && match.is_contained && match.source != Source::former;
   });
   if (copy) return skip(SkipReason::copy, copy);
-  const auto is_archived = [](const Match& match) { return match.had_name && match.has_head; };
+  const auto is_archived = [&](const Match& match) {
+    return match.had_name && match.has_head &&
+           (facts.data_bytes <= match.size || (match.shared_bytes && match.has_full_head));
+  };
   if (facts.archive == Archive::is_known &&
       (facts.data_bytes == 0 || std::ranges::any_of(facts.matches, is_archived)) && may_be_unfinished(facts))
     return {.kind = Kind::wait};
@@ -225,12 +229,11 @@ Verdict classify_beside_log(const Facts& facts) {
   }
   if (rest) return ship_rest(facts, *rest);
   if (is_missed_rotation) return {.kind = Kind::ship};
-  if (facts.name == Name::rotation &&
-      (facts.is_beside_empty_log || facts.is_log_continued || facts.has_grown))
-    return {.kind = Kind::ship};
-  if (facts.name == Name::rotation)
-    return skip(SkipReason::stray, {}, facts.skipped_as || facts.is_second_rotation);
-  return {.kind = facts.is_behind_link ? Kind::ship : Kind::ship_as_own_log};
+  if (facts.name == Name::ambiguous)
+    return {.kind = facts.is_behind_link ? Kind::ship : Kind::ship_as_own_log};
+  const bool may_be_rotation = facts.is_beside_empty_log || facts.is_log_continued;
+  if (facts.has_grown || (may_be_rotation && !facts.is_backdated)) return {.kind = Kind::ship};
+  return skip(SkipReason::stray, {}, may_be_rotation || facts.skipped_as || facts.is_second_rotation);
 }
 
 }  // namespace

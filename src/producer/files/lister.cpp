@@ -19,7 +19,7 @@ bool is_same(const Seen& left, const Seen& right) {
 }
 
 bool is_same(const Listing& left, const Listing& right) {
-  if (left.current.has_value() != right.current.has_value()) return false;
+  if (left.current.has_value() != right.current.has_value() || left.vanished != right.vanished) return false;
   if (left.current && !is_same(*left.current, *right.current)) return false;
   return std::ranges::equal(left.rotated, right.rotated,
                             [](const Seen& one, const Seen& other) { return is_same(one, other); });
@@ -124,13 +124,13 @@ Listing Lister::listing_of(Log& log) {
   const bool is_same_file =
       listing.current && log.listing.current && is_same(*listing.current, *log.listing.current);
   if (log.resolved.empty() || (listing.current && !is_same_file)) log.resolved = files_.resolved(path);
-  listing.rotated = rotations_of(log.resolved, log);
+  listing.rotated = rotations_of(log.resolved, log, listing.vanished);
   // Matching files beside a link are no logs of their own, so the link's log has to list them.
   if (log.resolved != path) {
     std::set<FileId> listed;
     if (listing.current) listed.insert(listing.current->info.id);
     for (const Seen& seen : listing.rotated) listed.insert(seen.info.id);
-    for (Seen& seen : rotations_of(path, log)) {
+    for (Seen& seen : rotations_of(path, log, listing.vanished)) {
       if (!listed.contains(seen.info.id) && is_named_by(patterns_, seen.path))
         listing.rotated.push_back(std::move(seen));
     }
@@ -142,7 +142,8 @@ Listing Lister::listing_of(Log& log) {
 }
 
 // A rotated file that a pattern matches may be a log, so its own rotations are listed too.
-std::vector<Seen> Lister::rotations_of(const std::string& path, const Log& log) {
+std::vector<Seen> Lister::rotations_of(const std::string& path, const Log& log,
+                                       std::vector<std::string>& vanished) {
   std::vector<Seen> found;
   const std::string folder = folder_of(path);
   const auto is_matched = [&](const std::string& name) {
@@ -154,6 +155,7 @@ std::vector<Seen> Lister::rotations_of(const std::string& path, const Log& log) 
     if (!rotated_from.empty() && !is_matched(rotated_from)) continue;
     const std::string other_path = in_folder(folder, name);
     const Result<FileInfo> info = files_.info(other_path);
+    if (!info) vanished.push_back(name);
     if (info && info->not_a_file.empty())
       found.push_back({other_path, *info, rotated_from.empty() ? "" : in_folder(folder, rotated_from)});
   }

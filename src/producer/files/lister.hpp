@@ -56,7 +56,7 @@ class Lister {
 
   Listing listing_of(Log& log);
   void say_unmatched(const std::string& pattern);
-  std::vector<Seen> rotations_of(const std::string& path, const Log& log);
+  std::vector<Seen> rotations_of(const std::string& path, const Log& log, std::vector<std::string>& vanished);
   const RotatedNames& rotated_names_in(const std::string& folder);
 
   FileSystem& files_;

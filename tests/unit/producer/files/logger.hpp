@@ -170,12 +170,7 @@ class Logger {
   void edit() {
     Generation* file = any(false);
     if (is_busy() || file == nullptr || !world_.may_destroy || !may_edit() || style == Style::daily) return;
-    const auto had_only_header = [](const Generation& each) {
-      return each.is_destroyed && each.lines.empty();
-    };
-    if (file->lines.empty() || !is_anchored() ||
-        (!header.empty() && std::ranges::any_of(generations, had_only_header)))
-      return;
+    if (file->lines.empty() || !is_anchored()) return;
     const std::string line = file->lines[world_.pick(static_cast<int>(file->lines.size()))].text + "\n";
     std::string text = files().text(file->path);
     if (const auto at = text.find(line); at != std::string::npos) text.erase(at, line.size());
@@ -213,7 +208,13 @@ class Logger {
 
   // A new file with the number of a former one is either an edit or a rotation that the shipper has missed. It
   // can tell only if the log has not changed its file meanwhile.
-  bool may_edit() const { return is_seen() && (has_unique_names() || is_anchored()); }
+  bool may_edit() const {
+    const auto had_only_header = [](const Generation& each) {
+      return each.is_destroyed && each.lines.empty();
+    };
+    if (!header.empty() && std::ranges::any_of(generations, had_only_header)) return false;
+    return is_seen() && (has_unique_names() || is_anchored());
+  }
   bool has_unique_names() const { return is_dated() && header.empty() && world_.files.has_birth_times; }
   bool is_opening_seen() const { return generations.back().opened_at <= world_.seen_until; }
   bool has_seen_lines() const {
