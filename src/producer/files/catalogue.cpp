@@ -408,8 +408,7 @@ void Catalogue::tidy_up(Followed& each) {
     each.missing_since.reset();
   } else {
     if (!each.missing_since) each.missing_since = now_;
-    // The file is certainly gone if another one has its inode number.
-    if (now_ - *each.missing_since < gone_after && !seen_.contains(each.record.id)) return;
+    if (now_ - *each.missing_since < gone_after) return;
     retire(each, Fate::missing);
     // A mount point is empty or absent without its volume.
     const bool has_neighbours =

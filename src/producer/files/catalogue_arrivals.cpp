@@ -427,10 +427,10 @@ Result<void> Catalogue::skip(Log& log, const Arrival& arrival, const Candidate& 
   skipped->record.content = *content;
   skipped->record.is_ignored = true;
   skipped->record.skip_reason = verdict.reason;
-  if (verdict.match) skipped->record.copy_of = facts.matches[*verdict.match].key;
+  skipped->record.copy_of = verdict.match ? facts.matches[*verdict.match].key : copy_of_nothing;
   // What looks like a copy may be a rotation that has only its header so far, and whose logger is still at work.
   if (arrival.skipped == nullptr)
-    skipped->record.is_live = verdict.reason == SkipReason::copy && facts.may_have_rotated;
+    skipped->record.is_live = verdict.reason == SkipReason::copy && verdict.match && facts.may_have_rotated;
   if (facts.name != Facts::Name::rotation)
     skipped->record.own_path = arrival.is_current ? arrival.seen.path : arrival.own_path;
   has_changed_ = has_changed_ || skipped->record != before;

@@ -45,6 +45,14 @@ void add_predecessor(const FileRecord& record, const Candidate& candidate, Facts
   facts.replaces_rotation = facts.replaces_rotation || (!is_current_by_name(record) && !is_begun_anew);
 }
 
+// Returns true if a newer file has had the record's name as the log's own.
+bool has_been_replaced(const FileRecord& record, const Log& log) {
+  return std::ranges::any_of(log.files, [&](const auto& each) {
+    return each->record.key > record.key && !each->record.is_ignored &&
+           (each->is_current || each->record.path == record.path);
+  });
+}
+
 // Returns the record that had the name when the log was last settled, and still has it.
 const Followed* unmoved_file(const Log& log, const std::string& rotated_from) {
   const auto found = std::ranges::find_if(log.files, [&](const auto& each) {
@@ -154,7 +162,12 @@ Result<Facts> Catalogue::facts_of(Log& log, Arrival& arrival, const Candidate& c
     facts.name = arrival.own_path.empty() ? Facts::Name::rotation : Facts::Name::ambiguous;
     facts.is_matched = !lister_.matching_path(log.path, seen).empty();
     facts.is_second_rotation = !seen.rotated_from.empty();
-    if (!log.was_looked_at) return facts;
+    // A log that has been missing for long counts as new, but its archives are still known.
+    const bool had_archive =
+        facts.archive == Facts::Archive::is_known || facts.archive == Facts::Archive::was_removed;
+    if (facts.first_look == Facts::FirstLook::of_new_log && had_archive)
+      facts.first_look = Facts::FirstLook::no;
+    if (facts.first_look != Facts::FirstLook::no) return facts;
     const bool may_be_live = facts.name == Facts::Name::ambiguous || facts.is_second_rotation;
     if (const FileRecord* live = may_be_live ? live_log_at(log, seen) : nullptr) {
       arrival.live_log = *live;
@@ -195,14 +208,17 @@ Result<void> Catalogue::add_matches(Log& log, const Arrival& arrival, const Cand
     if (each->is_gone || record.is_ignored || (scope == Scope::lost_records && !each->is_lost())) continue;
     if (each->is_lost() && record.path == arrival.seen.path) add_predecessor(record, candidate, facts);
     if (!candidate.begins_like(*each)) continue;
+    // A file that has grown since may only have shared a header, unless it was the log's unfinished copy.
     const bool was_contained =
-        arrival.skipped != nullptr && !facts.has_grown && arrival.skipped->record.copy_of == record.key;
+        arrival.skipped != nullptr && arrival.skipped->record.copy_of == record.key &&
+        (!facts.has_grown || (each->is_displaced && arrival.skipped->record.content.place >= head_bytes_max));
     const Result<Overlap> overlap = compare(candidate, *each, was_contained);
     if (!overlap) return tl::unexpected(overlap.error());
     if (!overlap->has_head) continue;
     Match& match = facts.matches.emplace_back(match_of(*overlap, record, arrival.seen, log.resolved));
     match.is_open = each->is_in_use(now_);
     match.was_contained = was_contained;
+    if (arrival.is_current && has_been_replaced(record, log)) match.had_name = false;
     match.keeps_position = each->keeps_position;
     if (each->is_lost()) {
       match.source = each->is_displaced ? Source::truncated : Source::missing;

@@ -69,7 +69,8 @@ std::optional<std::size_t> best_match(const Facts& facts, const auto& is_wanted)
     if (!is_wanted(match) || !is_proof(facts, match)) continue;
     // A header is contained in many files, but only the log itself is being copied.
     const auto rank = [](const Match& each) {
-      return std::pair(each.is_contained && each.source == Source::written, each.shared_bytes);
+      return std::pair(each.is_contained && each.is_namesake && each.source == Source::written,
+                       each.shared_bytes);
     };
     if (!best || rank(match) > rank(facts.matches[*best])) best = index;
   }
@@ -99,7 +100,10 @@ bool is_successor(const Facts& facts, const Match& match) {
     return match.end == Match::End::same || (!match.is_open && match.shared_bytes >= head_bytes_max);
   }
   if (!match.is_namesake || match.end == Match::End::differs) return false;
-  if (facts.skipped_as == SkipReason::replacement && !match.was_contained) return false;
+  // A file that was skipped for another reason needs more than the header.
+  if (facts.skipped_as && !match.was_contained &&
+      (facts.skipped_as == SkipReason::replacement || match.end != Match::End::same))
+    return false;
   // Only a log goes on growing, so a longer file just has the same header as a rotation.
   if (!match.was_log && !match.was_contained && facts.data_bytes != match.size) return false;
   if (match.source == Source::missing) {
@@ -142,9 +146,11 @@ Verdict classify_log(const Facts& facts) {
     return match.is_namesake && match.is_contained && match.source != Source::former;
   });
   if (copy) return skip(SkipReason::copy, copy);
+  // A longer file may just have the same header, so it waits only for a moment.
   const auto is_archived = [&](const Match& match) {
     return match.had_name && match.has_head &&
-           (facts.data_bytes <= match.size || (match.shared_bytes && match.has_full_head));
+           (facts.data_bytes <= match.size ||
+            (match.shared_bytes && facts.waiting_for < written_at_once_within));
   };
   if (facts.archive == Archive::is_known &&
       (facts.data_bytes == 0 || std::ranges::any_of(facts.matches, is_archived)) && may_be_unfinished(facts))

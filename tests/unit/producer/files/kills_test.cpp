@@ -270,7 +270,8 @@ class History {
         ASSERT_LT(std::exchange(previous, position), position) << line.text << " is stored too early\n"
                                                                << report();
       }
-      follows_lost_file = follows_lost_file || (file.is_destroyed && logger.header.size() >= head_bytes_max);
+      follows_lost_file = follows_lost_file || ((file.is_destroyed || logger.style == Style::renamecopy) &&
+                                                logger.header.size() >= head_bytes_max);
     }
   }
 

@@ -87,9 +87,7 @@ class Logger {
   void write() {
     if (is_paused_ || (is_edit_unseen() && is_blank())) return;
     // A rotated file that gets its first lines late looks like another log.
-    if (is_open_ && is_blank() && style != Style::daily && generations.back().path != path &&
-        !is_opening_seen())
-      return;
+    if (is_open_ && is_blank() && style != Style::daily && generations.back().path != path) return;
     Generation& current = open();
     const std::string name = style == Style::daily ? rotated_name(day_) : path;
     world_.tell("write " + current.path + " from line " + std::to_string(written_) + " of " + name);
@@ -104,7 +102,9 @@ class Logger {
       current.lines.push_back({line, world_.clock});
       files().append(current.path, line);
       is_inside_line_ = true;
-      if (lines > 0 || !may_stop_inside_line || !world_.one_in(3)) end_line();
+      if (lines > 0 || (current.lines.size() == 1 && !header.empty()) || !may_stop_inside_line ||
+          !world_.one_in(3))
+        end_line();
     }
   }
   void end_line() {

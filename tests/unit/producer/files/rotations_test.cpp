@@ -124,6 +124,17 @@ TEST_F(RotatedFiles, ManyMissedRotationsAreNotComparedInPairs) {
   EXPECT_LT(accesses, 100 * 50);
 }
 
+TEST_F(RotatedFiles, ACopyThatWasSeenUnfinishedAndLacksTheLastLinesIsNotShipped) {
+  std::string text;
+  for (int line = 0; line < 12; ++line) text += std::to_string(line) + std::string(150, '.') + "\n";
+  write(app, text + "after the copy\n");
+  write(daily, text.substr(0, 1100));
+  files.append(daily, text.substr(1100));
+  files.truncate(app);
+  ship();
+  EXPECT_EQ(shipping.log.size(), 13U);
+}
+
 TEST_F(RotatedFiles, ASecondRotationOnTheSameDayIsShipped) {
   write(app, "one\n");
   files.rename(app, daily);
