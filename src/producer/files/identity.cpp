@@ -210,7 +210,7 @@ Verdict classify_beside_log(const Facts& facts) {
     return skip(*facts.skipped_as);
   // A copy that ends before the position has nothing to ship, but only its head shows that it is one.
   const auto is_short_copy = [](const Match& match) {
-    return match.source == Source::truncated && match.was_log && match.is_shorter;
+    return match.source == Source::truncated && match.was_log && match.is_namesake && match.is_shorter;
   };
   if (facts.name == Name::rotation && best_match(facts, is_short_copy))
     return skip(SkipReason::copy, {}, true);
