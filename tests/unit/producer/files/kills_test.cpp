@@ -210,13 +210,27 @@ class History {
     Catalogue& catalogue = shipping_.shipper().catalogue();
     if (!was_interrupted && !catalogue.has_changed() && !catalogue.has_undecided())
       world_.seen_until = began_at;
+    if (was_interrupted || !shipping_.shipper().has_shipped_all()) return;
+    for (Logger& logger : loggers_) {
+      if (!logger.generations.empty() && !logger.generations.back().is_destroyed)
+        logger.generations.back().was_shipped = true;
+    }
   }
 
   // No tool needs seconds for files of this size.
   void let_time_pass() {
     for (Logger& logger : loggers_) logger.finish();
+    if (loggers_.front().is_nightly_job()) return run_nightly(loggers_.front());
     turn(milliseconds(50), 0);
     turn(milliseconds(world_.one_in(2) ? 11'000 : 1500), 0);
+  }
+
+  // The shipper runs to the end, as with --until-end, and the job then replaces its log.
+  void run_nightly(Logger& job) {
+    for (int turns = 0; turns < 4; ++turns) turn(milliseconds(3000), 0), exchange_packets();
+    kill();
+    job.rotate();
+    job.finish();
   }
 
   void exchange_packets() {
@@ -284,7 +298,7 @@ class History {
     if (logger.style != Style::recreate || logger.header.size() >= head_bytes_max) return;
     if (!shipping_.files.has_birth_times || shipping_.options.files.from_end) return;
     const auto is_whole = [&](const Generation& file) {
-      return !file.lines.empty() && positions_.contains(file.lines.front().text);
+      return file.lines.empty() ? file.was_shipped : positions_.contains(file.lines.front().text);
     };
     ASSERT_GE(stored, std::ranges::count_if(logger.generations, is_whole)) << "a header is skipped\n"
                                                                            << report();

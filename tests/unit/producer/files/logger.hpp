@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "memory_files.hpp"
+#include "producer/files/content.hpp"
 #include "producer/files/rotated_names.hpp"
 
 namespace bellwether::producer::files {
@@ -47,6 +48,8 @@ struct Generation {
   int number = 0;
   int opened_at = 0;
   bool is_destroyed = false;
+  // The shipper has stored everything that the file had at some moment.
+  bool was_shipped = false;
   bool was_rewritten = false;
   // The file has the name of an archive, and has not grown since the shipper saw it, or its log is new.
   bool may_be_skipped = false;
@@ -73,6 +76,11 @@ class Logger {
   // The oldest comes first, and the logger writes into the last one.
   std::list<Generation> generations;
 
+  // The log of such a job may have only its short header, which is the beginning of the next log.
+  bool is_nightly_job() const {
+    return style == Style::recreate && path == "/log/app.log" && !header.empty() &&
+           header.size() < head_bytes_max;
+  }
   bool is_busy() const { return !steps_.empty(); }
   void step() {
     const std::function<void()> next = std::move(steps_.front());
@@ -332,6 +340,7 @@ class Logger {
       destroy(*old);
       old->path.clear();
     });
+    if (is_nightly_job()) later("reopen " + path, [this] { open(); });
   }
 
   World& world_;
