@@ -54,8 +54,10 @@ constexpr std::uint32_t offset_skips_level = 9;
 constexpr std::uint32_t share_groups_level = offset_skips_level;
 // At this level every leader applies a group's back-off, worker limit and delay, and serves HTTP workers (QU12 to QU16).
 constexpr std::uint32_t jobs_level = 10;
+// At this level a share group's window may count only unfinished records, and is stored with long runs.
+constexpr std::uint32_t sparse_windows_level = 11;
 // This release understands all levels up to this one.
-constexpr std::uint32_t newest_level = jobs_level;
+constexpr std::uint32_t newest_level = sparse_windows_level;
 
 // Returns the level that these valid commands need. A need that the `present` level meets may be left out.
 std::uint32_t level_for_commands(const Bytes& commands, std::uint32_t present);
