@@ -72,11 +72,11 @@ void BufferPool::give_back(Mapping mapping) {
   munmap(mapping.data(), mapping.size());
 }
 
-void pool_receive_buffers() {
+void pool_transfer_buffers() {
   if (receive_buffer_pool == nullptr) receive_buffer_pool = new BufferPool();
 }
 
-std::shared_ptr<std::byte[]> new_receive_buffer(std::size_t bytes) {
+std::shared_ptr<std::byte[]> new_transfer_buffer(std::size_t bytes) {
   return receive_buffer_pool == nullptr ? heap_buffer(bytes) : receive_buffer_pool->take(bytes);
 }
 

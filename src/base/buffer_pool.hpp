@@ -1,4 +1,4 @@
-// base/buffer_pool.hpp: keeps large receive buffers out of the heap. A node's cache holds them for a while and frees them
+// base/buffer_pool.hpp: keeps large transfer buffers out of the heap. A node's cache holds them for a while and frees them
 // in order. In the heap, a small allocation then splits the hole, the next buffer no longer fits, and the resident size
 // creeps up for as long as the load lasts. A new mapping for each buffer would instead cost a page fault for each page.
 // Errors:  std::bad_alloc, as of new.
@@ -43,7 +43,8 @@ class BufferPool {
 
 // A node calls this function before it accepts connections. Other programs, above all those that link the client library,
 // keep no idle buffers.
-void pool_receive_buffers();
-std::shared_ptr<std::byte[]> new_receive_buffer(std::size_t bytes);
+void pool_transfer_buffers();
+// Returns an uninitialized buffer for bytes that a socket delivers, or that are read from a segment to be sent.
+std::shared_ptr<std::byte[]> new_transfer_buffer(std::size_t bytes);
 
 }  // namespace bellwether

@@ -294,7 +294,8 @@ void Node::on_step() {
   follow_configuration();
   names_.correct(*engine_.step());
   member_states_.on_step(engine_.replica(), engine_.step_began());
-  engine_.store().expect_consumers(engine_.replica().leader() == own_.id || !own_.rack.empty());
+  engine_.store().expect_consumers(engine_.replica().leader() == own_.id || !own_.rack.empty() ||
+                                   uplink_.always_spreads());
   service_.on_step();
   compactor_.on_step();
   notices_.on_step(engine_.replica());

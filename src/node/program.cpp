@@ -75,7 +75,7 @@ Program::~Program() = default;
 
 int Program::run() {
   start_step.begin();
-  pool_receive_buffers();
+  pool_transfer_buffers();
   if (did(data_.open()) && startup_.accepts_directory() && listen()) {
     watch_signals();
     stop_deadline_.emplace();

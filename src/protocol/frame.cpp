@@ -83,7 +83,7 @@ FrameReader::Next FrameReader::next(CostlyLines costly) {
 }
 
 FrameReader::Buffer FrameReader::new_buffer(std::size_t capacity, std::span<const std::byte> front) {
-  Buffer buffer{new_receive_buffer(capacity), capacity, front.size(), false};
+  Buffer buffer{new_transfer_buffer(capacity), capacity, front.size(), false};
   if (!front.empty()) std::memcpy(buffer.bytes.get(), front.data(), front.size());
   return buffer;
 }

@@ -52,7 +52,7 @@ void BodyBuffer::make_room(std::size_t bytes) {
   is_lazy_ = capacity > (size_ == 0 ? lazy_from_bytes : lazy_from_bytes_in_chunks);
   if (is_lazy_ && size_ > 0) capacity = limits::body_bytes_max;
   const std::size_t whole = limits::message_prefix_bytes + capacity;
-  auto larger = is_lazy_ ? lazy_memory(whole) : new_receive_buffer(whole);
+  auto larger = is_lazy_ ? lazy_memory(whole) : new_transfer_buffer(whole);
   if (size_ > 0) std::memcpy(larger.get() + limits::message_prefix_bytes, end() - size_, size_);
   buffer_ = std::move(larger);
   capacity_ = capacity;

@@ -35,7 +35,7 @@ std::span<std::byte> Frames::space() {
   const std::size_t needed = next_bytes().value_or(frame_length_bytes);
   if (needed > capacity_ - begin_) {
     const std::size_t capacity = std::max(needed, frames_chunk_bytes);
-    auto buffer = capacity > trusted_frame_bytes ? lazy_memory(capacity) : new_receive_buffer(capacity);
+    auto buffer = capacity > trusted_frame_bytes ? lazy_memory(capacity) : new_transfer_buffer(capacity);
     std::copy(buffer_.get() + begin_, buffer_.get() + filled_, buffer.get());
     buffer_ = std::move(buffer);
     capacity_ = capacity;

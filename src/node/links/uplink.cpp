@@ -111,7 +111,7 @@ std::chrono::microseconds Uplink::distance_of(NodeId member) const {
 }
 
 void Uplink::judge_load(UplinkLoad::Sample load, Time now) {
-  const bool is_forced = spread_consumers_ == "always";
+  const bool is_forced = always_spreads();
   std::map<NodeId, std::chrono::milliseconds> round_trips;
   auto quickest = std::chrono::milliseconds::max();
   for (const NodeId voter : replica_.tail_state().members().voters()) {

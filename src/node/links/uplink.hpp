@@ -32,6 +32,7 @@ class Uplink {
   // Returns the member for whose link clients have been limited recently, or `nobody`. A follower does not name its leader,
   // which is not the cause.
   NodeId limited_for() const { return limited_for_; }
+  bool always_spreads() const { return spread_consumers_ == "always"; }
   // Returns true if this node leads, its uplink was recently full, and --spread-consumers auto could have relieved it.
   bool could_spread() const {
     return spread_consumers_ == "never" && load_.full_rate() > 0 && replica_.leader() == self_ &&

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/buffer_pool.hpp"
+
 namespace bellwether::storage {
 
 Result<Bytes> SegmentFiles::view(const SegmentHeader& segment, std::uint64_t position, std::size_t count,
@@ -32,7 +34,7 @@ Result<Bytes> SegmentFiles::view(const SegmentHeader& segment, std::uint64_t pos
 Result<Bytes> SegmentFiles::read(const SegmentHeader& segment, std::uint64_t position, std::size_t count) {
   const auto disk = file(segment.number);
   if (!disk) return tl::unexpected(disk.error());
-  std::shared_ptr<std::byte[]> buffer(new std::byte[count]);
+  std::shared_ptr<std::byte[]> buffer = new_transfer_buffer(count);
   const std::span<std::byte> space(buffer.get(), count);
   const auto filled = (*disk)->read(position, space);
   if (!filled) return tl::unexpected(filled.error());
