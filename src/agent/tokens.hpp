@@ -8,11 +8,11 @@
 #include <map>
 #include <optional>
 #include <string>
-#include <tl/expected.hpp>
 
 #include "agent/cluster.hpp"
 #include "agent/options.hpp"
 #include "api/http/response.hpp"
+#include "base/expected.hpp"
 #include "service/rights.hpp"
 
 namespace bellwether::agent {

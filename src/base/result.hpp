@@ -4,8 +4,9 @@
 
 #include <string>
 #include <system_error>
-#include <tl/expected.hpp>
 #include <utility>
+
+#include "base/expected.hpp"
 
 namespace bellwether {
 

@@ -3,9 +3,9 @@
 #pragma once
 
 #include <cstdint>
-#include <tl/expected.hpp>
 
 #include "base/cost.hpp"
+#include "base/expected.hpp"
 #include "protocol/packets.hpp"
 #include "replication/replica.hpp"
 

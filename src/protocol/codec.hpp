@@ -9,10 +9,10 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 #include <vector>
 
 #include "base/bytes.hpp"
+#include "base/expected.hpp"
 #include "protocol/codec_hot.hpp"
 #include "protocol/packets.hpp"
 

@@ -9,8 +9,8 @@
 #include <span>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 
+#include "base/expected.hpp"
 #include "protocol/config_definitions.hpp"
 
 namespace bellwether {

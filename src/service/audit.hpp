@@ -4,9 +4,9 @@
 
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 
 #include "access/grant.hpp"
+#include "base/expected.hpp"
 #include "protocol/outcome.hpp"
 #include "protocol/packets.hpp"
 #include "service/reply.hpp"

@@ -2,8 +2,8 @@
 #pragma once
 
 #include <functional>
-#include <tl/expected.hpp>
 
+#include "base/expected.hpp"
 #include "protocol/error_answer.hpp"
 
 namespace bellwether::service {

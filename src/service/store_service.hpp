@@ -9,11 +9,11 @@
 #include <functional>
 #include <memory>
 #include <optional>
-#include <tl/expected.hpp>
 #include <type_traits>
 #include <utility>
 #include <vector>
 
+#include "base/expected.hpp"
 #include "base/lifetime.hpp"
 #include "base/step_name.hpp"
 #include "protocol/command.hpp"

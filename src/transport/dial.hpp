@@ -11,9 +11,9 @@
 #include <memory>
 #include <string>
 #include <system_error>
-#include <tl/expected.hpp>
 #include <vector>
 
+#include "base/expected.hpp"
 #include "transport/address.hpp"
 
 namespace bellwether::transport {

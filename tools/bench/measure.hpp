@@ -7,9 +7,9 @@
 
 #include <cstdint>
 #include <string>
-#include <tl/expected.hpp>
 #include <vector>
 
+#include "base/expected.hpp"
 #include "interruptible_loop.hpp"
 #include "load.hpp"
 #include "measurement.hpp"

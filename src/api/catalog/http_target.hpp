@@ -5,9 +5,9 @@
 
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 
 #include "api/catalog/service.hpp"
+#include "base/expected.hpp"
 #include "transport/url.hpp"
 
 namespace bellwether::catalog {

@@ -13,12 +13,12 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 #include <vector>
 
 #include "api/catalog/catalog.hpp"
 #include "api/catalog/edit.hpp"
 #include "api/catalog/unwritten_outputs.hpp"
+#include "base/expected.hpp"
 #include "service/service.hpp"
 #include "service/store_service.hpp"
 

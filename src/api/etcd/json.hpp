@@ -7,12 +7,12 @@
 #include <cstddef>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 #include <utility>
 #include <vector>
 
 #include "api/etcd/errors.hpp"
 #include "base/cost.hpp"
+#include "base/expected.hpp"
 
 namespace bellwether::etcd {
 

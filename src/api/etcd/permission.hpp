@@ -9,13 +9,13 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 
 #include "access/authentication.hpp"
 #include "api/etcd/errors.hpp"
 #include "api/etcd/reply.hpp"
 #include "api/grpc/call.hpp"
 #include "api/http/exposure_log.hpp"
+#include "base/expected.hpp"
 #include "service/service.hpp"
 
 namespace bellwether::etcd {

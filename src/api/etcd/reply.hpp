@@ -5,11 +5,11 @@
 #include <functional>
 #include <memory>
 #include <string>
-#include <tl/expected.hpp>
 #include <utility>
 
 #include "api/etcd/headers.hpp"
 #include "api/grpc/call.hpp"
+#include "base/expected.hpp"
 #include "service/client_addresses.hpp"
 #include "service/rights.hpp"
 #include "service/work_service.hpp"

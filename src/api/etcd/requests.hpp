@@ -6,13 +6,13 @@
 #include <memory>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 #include <utility>
 
 #include "api/etcd/costs.hpp"
 #include "api/etcd/errors.hpp"
 #include "api/etcd/reply.hpp"
 #include "api/grpc/call.hpp"
+#include "base/expected.hpp"
 #include "service/work_service.hpp"
 
 namespace bellwether::etcd {

@@ -3,10 +3,9 @@
 // Threads: the I/O thread.
 #pragma once
 
-#include <tl/expected.hpp>
-
 #include "api/http/request.hpp"
 #include "api/http/response.hpp"
+#include "base/expected.hpp"
 #include "service/service.hpp"
 
 namespace bellwether::http {

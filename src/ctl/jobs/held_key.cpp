@@ -89,8 +89,8 @@ Result<bool> HeldKey::renew() { return until_signal(lock_.renew(), signals_); }
 
 Result<bool> HeldKey::watch(milliseconds how_long) { return until_signal(lock_.watch(how_long), signals_); }
 
-void HeldKey::release() { until_signal(lock_.release(), signals_); }
+void HeldKey::release() { (void)until_signal(lock_.release(), signals_); }
 
-void HeldKey::remove() { until_signal(lock_.remove(), signals_); }
+void HeldKey::remove() { (void)until_signal(lock_.remove(), signals_); }
 
 }  // namespace bellwether::ctl

@@ -184,7 +184,7 @@ int LockedRun::watch(Guard& guard) {
     if (const auto status = guard.status()) return *status;
     if (const auto status = guard.status_of_command()) end_record(*status);
     // If that fails, it is tried again after the next renewal.
-    if (record_.ended && is_job_ && !is_end_written_ && is_held()) write_end();
+    if (record_.ended && is_job_ && !is_end_written_ && is_held()) (void)write_end();
     keep_the_lock(guard);
   }
 }
@@ -246,7 +246,7 @@ void LockedRun::note_end(int status) {
   // Another machine runs the command again if it does not hear of the success.
   while (!written && counts() && is_held()) {
     std::this_thread::sleep_for(tries_again_after);  // nobody tells when the cluster has a leader again
-    key_.renew();
+    (void)key_.renew();
     written = write_end();
   }
   if (!written && counts()) {

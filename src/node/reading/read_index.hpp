@@ -10,8 +10,8 @@
 #include <functional>
 #include <memory>
 #include <optional>
-#include <tl/expected.hpp>
 
+#include "base/expected.hpp"
 #include "node/engine/engine.hpp"
 #include "protocol/packets.hpp"
 

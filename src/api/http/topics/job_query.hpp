@@ -3,9 +3,8 @@
 // Threads: no state.
 #pragma once
 
-#include <tl/expected.hpp>
-
 #include "api/http/request.hpp"
+#include "base/expected.hpp"
 
 namespace bellwether::http {
 

@@ -6,9 +6,9 @@
 #include <nlohmann/json_fwd.hpp>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 
 #include "api/http/request.hpp"
+#include "base/expected.hpp"
 #include "protocol/field_names.hpp"
 #include "protocol/topic_configs.hpp"
 

@@ -15,11 +15,11 @@
 #include <set>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 #include <utility>
 
 #include "api/kafka/groups/classic_group.hpp"
 #include "api/kafka/groups/consumer_protocol_group.hpp"
+#include "base/expected.hpp"
 #include "protocol/command.hpp"
 #include "state/consumer_groups.hpp"
 

@@ -3,9 +3,9 @@
 #pragma once
 
 #include <functional>
-#include <tl/expected.hpp>
 
 #include "api/kafka/groups/topic_table.hpp"
+#include "base/expected.hpp"
 
 namespace bellwether::kafka {
 

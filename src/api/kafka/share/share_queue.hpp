@@ -17,11 +17,11 @@
 #include <memory>
 #include <set>
 #include <string>
-#include <tl/expected.hpp>
 #include <vector>
 
 #include "api/kafka/groups/coordinated_group.hpp"
 #include "api/kafka/share/share_host.hpp"
+#include "base/expected.hpp"
 
 namespace bellwether::kafka {
 

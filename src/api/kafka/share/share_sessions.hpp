@@ -5,11 +5,11 @@
 
 #include <map>
 #include <string>
-#include <tl/expected.hpp>
 #include <vector>
 
 #include "api/kafka/groups/coordinated_group.hpp"
 #include "api/kafka/share/share_partition.hpp"
+#include "base/expected.hpp"
 #include "base/lifetime.hpp"
 
 namespace bellwether::kafka {
