@@ -5,8 +5,8 @@ find_package(Python3 REQUIRED COMPONENTS Interpreter)
 execute_process(COMMAND ${Python3_EXECUTABLE} -c "import sys; print(sys.executable)"
   OUTPUT_VARIABLE python OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)
 set(runner ${CMAKE_CURRENT_SOURCE_DIR}/run.py)
-file(GLOB test_files CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*_test.py)
-set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${test_files} ${runner} subjects.py slow.txt slow.py
+file(GLOB test_files CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*/*_test.py)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${test_files} ${runner} folders.py subjects.py slow.txt slow.py
   ${PROJECT_SOURCE_DIR}/docs/internals/testing.md)
 execute_process(COMMAND ${CMAKE_COMMAND} -E env BELLWETHER_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY} ${python} ${runner} --list
   OUTPUT_VARIABLE list OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)

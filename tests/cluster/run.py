@@ -15,10 +15,12 @@ import unittest
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path[:0] = [str(HERE), str(HERE.parent / "measure"), str(HERE.parents[1] / "tools")]
+import folders  # noqa: E402
 from harness.shares import share_of  # noqa: E402
 from slow import is_essential, slow_tests  # noqa: E402
 from subjects import subjects_of  # noqa: E402
 
+folders.add_to_path()
 SKIPPED = 77
 # tools/test --ci runs one share of the thorough tests.
 SHARES = 10
@@ -92,7 +94,7 @@ def traits(test):
 def files_with(name):
     """Those that have its class: to load every file takes longer than many a test."""
     head = f"class {name.split('.')[0]}("
-    return [path.stem for path in sorted(HERE.glob("*_test.py")) if head in path.read_text()]
+    return [path.stem for path in folders.test_files() if head in path.read_text()]
 
 
 def main(words):
@@ -100,7 +102,7 @@ def main(words):
     if words[:1] == ["--exactly"]:
         tests = list(tests_of(loader.loadTestsFromNames([file for name in words[1:] for file in files_with(name)])))
     else:
-        tests = list(tests_of(loader.discover(str(HERE), "*_test.py")))
+        tests = list(tests_of(loader.loadTestsFromNames([path.stem for path in folders.test_files()])))
     if words == ["--list"]:
         broken = [test for test in tests if isinstance(test, unittest.loader._FailedTest)]
         if broken:  # else ctest would know none of the tests of that file

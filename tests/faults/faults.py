@@ -18,6 +18,8 @@ import time
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path[:0] = [str(HERE), str(HERE.parent / "cluster"), str(HERE.parents[1] / "tools")]
+import folders  # noqa: E402
+folders.add_to_path()
 import broken  # noqa: E402
 from clients import Batched, Exactly, Follower, LocalReader, Pipelined, Plain, Producer, Reader, Watcher  # noqa: E402
 from faulty_cluster import FaultyCluster  # noqa: E402

@@ -1,5 +1,5 @@
 // library_application PREFIX SEED MEMBERS: holds locks, watches keys, and prints what it believes.
-// tests/cluster/applications.py runs it, and beliefs.py describes the output.
+// tests/cluster/support/applications.py runs it, and beliefs.py describes the output.
 #include <chrono>
 #include <cstdio>
 #include <iostream>

@@ -1,4 +1,4 @@
-// Clients that log in with a JWT. tests/cluster/logins_programs_test.py keeps renewing it.
+// Clients that log in with a JWT. tests/cluster/security/logins_programs_test.py keeps renewing it.
 #include <future>
 #include <string>
 

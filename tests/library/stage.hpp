@@ -1,5 +1,5 @@
 // tests/library/stage.hpp: what the library's cases need beside the library. They ask the script that has started the nodes
-// (tests/cluster/library_test.py) by a line on stdout, and read its answer from stdin.
+// (tests/cluster/clients/library_test.py) by a line on stdout, and read its answer from stdin.
 #pragma once
 
 #include <gmock/gmock.h>

@@ -5,7 +5,7 @@ others (partition) or from the other server's alone (link). Then it mends that a
 numbered rows. Prints for each kind of fault how often two servers took writes side by side, how many acknowledged rows
 are missing, how often the primary changed, and the longest time without an acknowledged row.
 
-Needs root, for a network of machines, and what tests/cluster/patroni_test.py needs."""
+Needs root, for a network of machines, and what tests/cluster/keys/patroni_test.py needs."""
 import collections
 import os
 import shutil

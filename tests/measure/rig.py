@@ -1,6 +1,7 @@
 """What the measuring programs share (docs/internals/measuring.md).
 
-Importing this module puts tools/ and tests/cluster/ on the path, so the programs import it before the harness."""
+Importing this module puts tools/ and the folders of tests/cluster/ on the path, so the programs import it before
+the harness."""
 import argparse
 import concurrent.futures
 import json
@@ -14,8 +15,11 @@ import time
 from collections.abc import Callable, Sequence
 
 sys.path[:0] = [str(pathlib.Path(__file__).resolve().parents[2] / folder) for folder in ("tools", "tests/cluster")]
+import folders  # noqa: E402
 from harness import packets, processes  # noqa: E402
 from harness.cluster import Node  # noqa: E402
+
+folders.add_to_path()
 
 # With these flags a busy disk or processor changes no leader.
 PATIENT = ("--quiet", "--heartbeat", "1000")

@@ -1,5 +1,5 @@
 # A library to preload into a node: it cuts the node's power. It is built without a sanitizer, which works around it:
-# the node is started with the sanitizer's own library loaded before this one (tests/cluster/power.py).
+# the node is started with the sanitizer's own library loaded before this one (tests/cluster/support/power.py).
 find_package(Threads REQUIRED)
 add_library(power_cut SHARED calls.cpp unsynced.cpp)
 target_compile_options(power_cut PRIVATE -fno-sanitize=all)

@@ -1,4 +1,5 @@
 """What `tools/test --changed` selects in this project, by the configured build in BELLWETHER_BUILD."""
+import collections
 import os
 import pathlib
 import unittest
@@ -36,10 +37,10 @@ class Selection(unittest.TestCase):
         self.check("docs/internals/packets.md", "documents codec_test", "Manual")
 
     def test_an_edited_test_runs_even_if_it_is_thorough(self):
-        self.check("tests/cluster/kafka_clients_test.py", "KafkaWhileManyLeadersDie", "kafka_test Dns")
+        self.check("tests/cluster/kafka/kafka_clients_test.py", "KafkaWhileManyLeadersDie", "kafka_test Dns")
 
     def test_a_module_selects_the_tests_that_import_it(self):
-        self.check("tests/cluster/dns_cases.py", "Dns", "KafkaFetch")
+        self.check("tests/cluster/support/dns_cases.py", "Dns", "KafkaFetch")
         self.check("tools/harness/processes.py", "Dns KafkaFetch", "kafka_test")
 
     def test_an_unknown_file_selects_everything(self):
@@ -47,9 +48,14 @@ class Selection(unittest.TestCase):
         self.check("src/new/deleted.cpp", "Dns KafkaFetch", "Upgrade")
 
     def test_the_tables_name_only_what_exists(self):
-        tests = [f"tests/cluster/{name}_test.py" for names in SUBJECTS.values() for name in names.split()]
+        tests = [f"tests/cluster/*/{name}_test.py" for names in SUBJECTS.values() for name in names.split()]
         named = [*SUBJECTS, *LABELS, *SELF_CONTAINED, *tests]
         self.assertEqual([], [name for name in named if not any(TOP.glob(name))])
+
+    def test_each_cluster_test_has_a_folder_and_a_name_of_its_own(self):
+        self.assertEqual([], list(TOP.glob("tests/cluster/*_test.py")))
+        names = collections.Counter(path.name for path in TOP.glob("tests/cluster/*/*.py"))
+        self.assertEqual([], [name for name, count in names.items() if count > 1])
 
 
 if __name__ == "__main__":

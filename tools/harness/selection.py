@@ -18,7 +18,7 @@ from harness.compile_flags import CompileFlags
 from harness.includes import Includes, reachable
 
 TOP = pathlib.Path(__file__).resolve().parents[2]
-PYTHON_FOLDERS = ("tests/cluster", "tests/measure", "tools", "tools/harness")
+PYTHON_FOLDERS = ("tests/cluster", *TOP.glob("tests/cluster/*/"), "tests/measure", "tools", "tools/harness")
 EVERYTHING = {"ordinary", "googletest", "few-seeds", "lint"}
 # These files and folders select tests without a cluster, by their labels. tests/cluster/subjects.py has the others.
 LABELS = {
@@ -29,7 +29,7 @@ LABELS = {
     **dict.fromkeys(("tests/instructions", "tools/micro_bench"), {"instructions"}),
     "tests/fuzz": {"fuzz"},
     **dict.fromkeys(("tests/simulation/seeds", ".ci/landing"), {"few-seeds"}),
-    "tests/cluster/run.py": {"ordinary"},
+    **dict.fromkeys(("tests/cluster/run.py", "tests/cluster/folders.py"), {"ordinary"}),
 }
 # Files here matter only to the tests that compile, import or read them, and to the checks that always run.
 SELF_CONTAINED = ("docs/internals", "tests/faults", "tests/layering", "tests/measure", "tests/mutants",
@@ -65,7 +65,7 @@ def imports_of(path: pathlib.Path) -> set[pathlib.Path]:
 def stand_ins_for(path: pathlib.Path) -> set[pathlib.Path]:
     """Returns the sources that count as changed with a file that none of them includes or imports."""
     if path.suffix == ".md":
-        tests = [*TOP.glob("tests/cluster/*.py"), *TOP.glob("tests/unit/**/*.cpp")]
+        tests = [*TOP.glob("tests/cluster/*.py"), *TOP.glob("tests/cluster/*/*.py"), *TOP.glob("tests/unit/**/*.cpp")]
         return {test for test in tests if f'{path.name}"' in test.read_text()}
     if path.name == "CMakeLists.txt" or (path.is_relative_to(TOP / "src") and path.suffix not in (".cpp", ".hpp")):
         return set(path.parent.rglob("*.cpp"))
@@ -88,9 +88,10 @@ class Selector:
         changed = edited.union(*map(stand_ins_for, edited))
         reached = changed | {source for source in TOP.glob("src/**/*.cpp") if changed & self._includes.of(source)}
         labels = {label for path in reached for label in self._labels_for(path.relative_to(TOP))}
-        labels |= {file.name for file in TOP.glob("tests/cluster/*_test.py") if changed & reachable([file], imports_of)}
+        labels |= {file.name for file in TOP.glob("tests/cluster/*/*_test.py")
+                   if changed & reachable([file], imports_of)}
         programs = {program for program, inputs in self._inputs.items() if changed & inputs}
-        edited_tests = {path.name for path in edited if path.parent == TOP / "tests/cluster"}
+        edited_tests = {path.name for path in edited if path.match("tests/cluster/*/*_test.py")}
 
         def is_selected(test: Test) -> bool:
             if test.labels & {"thorough", "alone"}:
@@ -103,7 +104,7 @@ class Selector:
         for place in map(str, (path, *path.parents)):
             if place in self._subjects or place in LABELS or place in SELF_CONTAINED:
                 return {place, *LABELS.get(place, ())}
-        if path.suffix == ".md" or path.match("tests/cluster/*.py"):
+        if path.suffix == ".md" or path.match("tests/cluster/*.py") or path.match("tests/cluster/*/*.py"):
             return set()
         return {"ordinary"} if path.is_relative_to("src") else EVERYTHING
 

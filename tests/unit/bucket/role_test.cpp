@@ -1,5 +1,5 @@
 // Where a role's key comes from, and when it is fetched (docs/internals/bucket.md, OS15 and OS16). The addresses are
-// only compared as strings. tests/cluster/backup_role_test.py has the requests.
+// only compared as strings. tests/cluster/backups/backup_role_test.py has the requests.
 #include <gmock/gmock.h>
 
 #include <atomic>

@@ -1,4 +1,4 @@
-// The rules of service/rights.hpp, and that no way to the store or the log goes round them. tests/cluster/rights_test.py tries each call
+// The rules of service/rights.hpp, and that no way to the store or the log goes round them. tests/cluster/security/rights_test.py tries each call
 // and packet.
 #include "service/rights.hpp"
 

@@ -1,4 +1,4 @@
-// How Consul's calls are judged beyond what tests/cluster/rights_test.py tries for each of them.
+// How Consul's calls are judged beyond what tests/cluster/security/rights_test.py tries for each of them.
 #include "fixture.hpp"
 
 namespace bellwether::consul::permission_test {

@@ -1,5 +1,5 @@
 // JWTs at an HTTP session (docs/internals/logins.md, LI5, LI7, LI8 and LI13). The calls of LI15 need TLS, so
-// tests/cluster/logins_http_test.py has most of their tests.
+// tests/cluster/security/logins_http_test.py has most of their tests.
 #include "access/token.hpp"
 #include "api/http/limits.hpp"
 #include "base/base64.hpp"

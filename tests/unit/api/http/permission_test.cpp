@@ -36,7 +36,7 @@ class PermissionTest : public testing::Test {
       std::make_shared<access::Keyring>(*access::Keyring::read(line_of(access::new_secret())));
 };
 
-// tests/cluster/rights_test.py tries the calls that exist.
+// tests/cluster/security/rights_test.py tries the calls that exist.
 TEST_F(PermissionTest, ACallThatDoesNotExistNeedsAToken) {
   Permission one = permission();
   EXPECT_EQ(status(one, request_to(Method::get, "/nothing")), 401);

@@ -1,4 +1,4 @@
-// What the calls for named logs and readers make of paths, queries and bodies. tests/cluster/log_calls_test.py has their answers.
+// What the calls for named logs and readers make of paths, queries and bodies. tests/cluster/topics/log_calls_test.py has their answers.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 

@@ -1,0 +1,526 @@
+"""The data that each release has stored opens and restores. tests/releases has it, with its expected contents."""
+import base64
+import hashlib
+import json
+import os
+import pathlib
+import shutil
+import subprocess
+import tarfile
+import unittest
+from unittest import mock
+
+import s3_server
+from agent_case import AgentTest, local_services, services_in_catalog
+from case import ClusterTest
+from closed import ctl
+from harness import packets
+from harness.agent import get, passing_hosts
+from harness.curl import curl
+from harness.waiting import until
+from http_worker import HttpWorker
+from issuer import Issuer
+from logins_revocation_test import refusal
+from small_kafka import Connection
+from small_kafka_groups import CONSUMER_DESCRIBE
+from small_kafka_share import COPIES, DEAD_LETTERS, EARLIEST, Worker, error_in, group_configs, share_offsets
+
+RELEASES = pathlib.Path(__file__).resolve().parents[2] / "releases"
+with_kcat = unittest.skipUnless(shutil.which("kcat"), "kcat is not installed")
+
+
+def expected_of(release):
+    return json.loads((RELEASES / release / "expected.json").read_text())
+
+
+class SparseTarFile(tarfile.TarFile):
+    """Leaves holes for the zeros of the segments, half a gigabyte in each release. While several tests wrote them at
+    once, a leader was silent for long enough to be replaced."""
+
+    def makefile(self, tarinfo, targetpath):
+        zeros = bytes(1 << 16)
+        with self.extractfile(tarinfo) as source, open(targetpath, "wb") as target:
+            while chunk := source.read(len(zeros)):
+                if chunk == zeros:
+                    target.seek(len(chunk), os.SEEK_CUR)
+                else:
+                    target.write(chunk)
+            target.truncate()
+
+
+class ReleaseData:
+    def unpack(self, name):
+        """Returns what the release says that its data holds."""
+        self.data = self.cluster.directory / "release"
+        with SparseTarFile.open(RELEASES / name / "data.tar.xz") as data:
+            data.extractall(self.data)
+        return expected_of(name)
+
+    def start_on(self, ports, *flags):
+        """A node on each of the directories, at other ports than they had."""
+        nodes = [self.cluster.new_node() for _ in ports]
+        for number, (node, port) in enumerate(zip(nodes, ports), 1):
+            (self.data / str(port)).rename(node.data)
+            node.id = number
+            others = [word for other in nodes if other is not node for word in ("--clusterip", other.address)]
+            node.start(*others, *flags)
+        return self.cluster.wait_until_whole(len(nodes))
+
+
+class Release(ReleaseData, ClusterTest):
+    def check_messages(self, leader, expected):
+        end = leader.status()["next_offset"]
+        for node in self.cluster.nodes:
+            told = self.cluster.ctl("tail", at=node).stdout
+            self.assertEqual(expected["bytes_of_tail"], len(told))
+            self.assertEqual(expected["sha256_of_tail"], hashlib.sha256(told).hexdigest())
+        last = {"producer": expected["producer"], "sequence": expected["last_sequence"]}
+        repeated = leader.ask({"type": "append", "message": "again", **last})
+        self.assertEqual("appended", repeated["type"], repeated)
+        self.assertLess(repeated["offset"], end)
+        return end
+
+    def check_appends(self, leader, end):
+        self.assertEqual(end, self.append(leader, "new"))
+        self.assertEqual([b"new"], packets.tail(leader.address, end))
+
+    def test_of_39ea785_opens_whole_and_remembers_its_producers(self):
+        expected = self.unpack("39ea785")
+        leader = self.start_on(expected["ports"])
+        self.check_appends(leader, self.check_messages(leader, expected))
+
+    # ---- the second release, which has a store
+
+    def check_idempotency_keys(self, leader, end):
+        for number in range(20):
+            stored = curl(leader, "/v1/messages", "-d", "again", "-H", f"Idempotency-Key: order-{number}").json()
+            self.assertLess(stored["offset"], end, number)
+
+    def check_store(self, node, expected):
+        entries = curl(node, "/v1/kv/?recurse").json()
+        fields = "Value", "Flags", "CreateIndex", "ModifyIndex", "Session"
+        self.assertEqual(expected["store"], {entry["Key"]: [entry.get(field) for field in fields] for entry in entries})
+
+    def check_session_and_lease(self, node, expected):
+        session, lease = expected["session"], expected["lease"]
+        self.assertEqual(session, curl(node, f"/v1/session/info/{session}").json()[0]["ID"])
+        self.assertEqual(200, curl(node, f"/v1/session/renew/{session}", "-XPUT").status)
+        told = curl(node, "/v3/lease/timetolive", "-d", json.dumps({"ID": lease, "keys": True})).json()
+        self.assertEqual([b"leased/a"], [base64.b64decode(key) for key in told["keys"]], told)
+        curl(node, "/v3/lease/revoke", "-d", json.dumps({"ID": lease}))
+        self.assertEqual(404, curl(node, "/v1/kv/leased/a").status)
+
+    def test_of_0ea03a2_opens_whole_with_its_store(self):
+        expected = self.unpack("0ea03a2")
+        leader = self.start_on(expected["ports"])
+        end = self.check_messages(leader, expected)
+        self.check_idempotency_keys(leader, end)
+        for node in self.cluster.nodes:
+            self.check_store(node, expected)
+        self.check_session_and_lease(leader, expected)
+        self.check_appends(leader, end)
+
+    # ---- the third release, which has topics and consumer groups
+
+    def consume(self, node, topic, fields):
+        line = ["kcat", "-b", node.address, "-t", topic, "-C", "-e", "-Z", "-f", fields + "\\n"]
+        return subprocess.run(line, capture_output=True, check=True, timeout=60).stdout.splitlines()
+
+    def check_topics(self, node, expected):
+        for topic, held in expected["topics"].items():
+            lines = sorted(self.consume(node, topic, "%p %o %T %k %h %s"))
+            self.assertEqual(held, {"messages": len(lines), "sha256": hashlib.sha256(b"\n".join(lines)).hexdigest()})
+
+    def check_topics_and_groups(self, release):
+        expected = self.unpack(release)
+        leader = self.start_on(expected["ports"])
+        end = self.check_messages(leader, expected)
+        self.check_idempotency_keys(leader, end)
+        self.check_topics(leader, expected)
+        for node in self.cluster.nodes:
+            self.check_store(node, expected)
+            for group, offsets in expected["groups"].items():
+                [topic] = curl(node, f"/v1/readers/{group}").json()["logs"]
+                self.assertEqual(offsets, topic["places"])
+        self.check_session_and_lease(leader, expected)
+        self.check_appends(leader, end)
+
+    def check_restore(self, release):
+        return self.check_restore_from(self.unpack(release), self.data / "backup")
+
+    def check_restore_from(self, expected, source):
+        node = self.cluster.new_node()
+        ctl("restore", source, "--data-dir", node.data)
+        node.start("--clusterip", node.address)
+        node.id = until(node.leader_id, "the restored node leads")
+        self.assertEqual(expected["sha256_of_tail"], hashlib.sha256(self.cluster.ctl("tail").stdout).hexdigest())
+        self.check_topics(node, expected)
+        return node
+
+    def check_restore_by_topic(self, expected):
+        [node] = self.cluster.start(1)
+        for topic in ("messages", *expected["topics"]):
+            ctl("restore", self.data / "backup", "--topic", topic, "--clusterip", node.address)
+        self.assertEqual(expected["sha256_of_tail"], hashlib.sha256(self.cluster.ctl("tail").stdout).hexdigest())
+        self.check_topics(node, expected)
+        for group, offsets in expected["groups"].items():
+            [topic] = curl(node, f"/v1/readers/{group}").json()["logs"]
+            self.assertEqual([one["next"] for one in offsets], [one["next"] for one in topic["places"]])
+
+    @with_kcat
+    def test_of_c5dbd229_opens_whole_with_its_topics_and_groups(self):
+        self.check_topics_and_groups("c5dbd229")
+
+    @with_kcat
+    def test_backup_of_c5dbd229_is_restored_whole(self):
+        self.check_restore("c5dbd229")
+
+    @with_kcat
+    def test_backup_of_c5dbd229_is_restored_topic_by_topic(self):
+        self.check_restore_by_topic(self.unpack("c5dbd229"))
+
+    # ---- the fourth release, which has an archive, a compacted topic and aborted transactions
+
+    @with_kcat
+    def test_of_6acea481_opens_whole_with_its_topics_and_groups(self):
+        self.check_topics_and_groups("6acea481")
+
+    @with_kcat
+    def test_backup_of_6acea481_is_restored_topic_by_topic(self):
+        self.check_restore_of_topics_without_gaps("6acea481")
+
+    def check_restore_of_topics_without_gaps(self, release):
+        expected = self.unpack(release)
+        # check_topics_with_gaps has these two topics.
+        del expected["topics"]["payments"], expected["topics"]["users"]
+        self.check_restore_by_topic(expected)
+
+    @with_kcat
+    def test_backup_of_6acea481_is_restored_whole_and_its_topics_with_gaps_one_by_one(self):
+        self.check_topics_with_gaps(self.check_restore("6acea481"))
+
+    def check_topics_with_gaps(self, node):
+        """The restore of one topic closes the gaps between its offsets, so the whole restore is the reference."""
+        for topic in ("payments", "users"):
+            ctl("restore", self.data / "backup", "--topic", topic, "--as", f"{topic}-copy", "--clusterip", node.address)
+            original, copy = (sorted(self.consume(node, name, "%p %T %k %h %s"), key=lambda line: line.split()[0])
+                              for name in (topic, f"{topic}-copy"))
+            self.assertEqual(original, copy)
+
+    # ---- the fifth release, which has a group of the consumer protocol and a backup in a bucket
+
+    @with_kcat
+    def test_of_528fc75d_opens_whole_with_its_group_of_the_consumer_protocol(self):
+        self.check_consumer_protocol("528fc75d")
+
+    def check_consumer_protocol(self, release):
+        self.check_topics_and_groups(release)
+        with Connection(self.cluster.wait_until_serving().port) as kafka:
+            [group] = kafka.ask(CONSUMER_DESCRIBE, 0, groups=["shipping"])["groups"]
+        self.assertEqual(0, group["error"], group)
+
+    @with_kcat
+    def test_backup_of_528fc75d_is_restored_topic_by_topic(self):
+        self.check_restore_of_topics_without_gaps("528fc75d")
+
+    @with_kcat
+    def test_backup_of_528fc75d_is_restored_whole_and_its_topics_with_gaps_one_by_one(self):
+        self.check_topics_with_gaps(self.check_restore("528fc75d"))
+
+    @with_kcat
+    @s3_server.needs_s3_server
+    def test_bucket_of_528fc75d_is_restored_whole(self):
+        self.check_bucket_restore("528fc75d")
+
+    def check_bucket_restore(self, release):
+        expected = self.unpack(release)
+        server = self.enterContext(s3_server.garage())
+        objects, key = self.data / "bucket", self.data / "bucket.key"
+        for path in filter(pathlib.Path.is_file, objects.rglob("*")):
+            server.request("PUT", str(path.relative_to(objects)), path.read_bytes()).check_returncode()
+        key.chmod(0o600)
+        with mock.patch.dict(os.environ, server.environment, BELLWETHER_BUCKET_KEY=str(key)):
+            node = self.check_restore_from(expected, "s3://acme/prod")
+        # This restore leaves a gap after the last offset of each partition, which does not count as lag.
+        for group, offsets in expected["groups"].items():
+            [topic] = curl(node, f"/v1/readers/{group}").json()["logs"]
+            self.assertEqual([(one["part"], one["behind"]) for one in offsets],
+                             [(one["part"], one["behind"]) for one in topic["places"]])
+            self.assertGreater(min(one["end"] for one in topic["places"]), 1_000_000)
+        self.assertEqual([b"0"], self.consume(node, "late", "%o"))
+
+    @s3_server.needs_s3_server
+    def test_bucket_of_528fc75d_is_continued(self):
+        self.check_bucket_continues("528fc75d")
+
+    def check_bucket_continues(self, release):
+        self.unpack(release)
+        server = self.enterContext(s3_server.garage())
+        objects, key = self.data / "bucket", self.data / "bucket.key"
+        for path in filter(pathlib.Path.is_file, objects.rglob("*")):
+            server.request("PUT", str(path.relative_to(objects)), path.read_bytes()).check_returncode()
+        former = server.objects()
+        self.enterContext(mock.patch.dict(os.environ, server.environment, BELLWETHER_BUCKET_KEY=str(key)))
+        leader = self.start_on([21821, 21822, 21823], "--bucket", "s3://acme/prod")
+        # A name ends with the object's id and that of its parent.
+        tip = max(former).split("-")[-2]
+        until(lambda: any(name.endswith(tip) for name in server.objects()), "the chain has a new object")
+        verified = self.cluster.ctl("backup", "--verify-bucket", "--json", at=leader)
+        self.assertEqual([], json.loads(verified.stdout)["losses"])
+
+    # ---- the sixth release, which has a restored node with reused segments and a revoked login
+
+    @with_kcat
+    def test_of_a13edd5a_opens_whole_with_its_group_of_the_consumer_protocol(self):
+        self.check_consumer_protocol("a13edd5a")
+
+    @with_kcat
+    def test_backup_of_a13edd5a_is_restored_topic_by_topic(self):
+        self.check_restore_of_topics_without_gaps("a13edd5a")
+
+    @with_kcat
+    def test_backup_of_a13edd5a_is_restored_whole_and_its_topics_with_gaps_one_by_one(self):
+        self.check_topics_with_gaps(self.check_restore("a13edd5a"))
+
+    @with_kcat
+    @s3_server.needs_s3_server
+    def test_bucket_of_a13edd5a_is_restored_whole(self):
+        self.check_bucket_restore("a13edd5a")
+
+    @s3_server.needs_s3_server
+    def test_bucket_of_a13edd5a_is_continued(self):
+        self.check_bucket_continues("a13edd5a")
+
+    def start_restored(self, restored):
+        secret = self.data / "cluster.secret"
+        token = ctl("token", "test", "all", "--secret", secret).strip()
+        self.enterContext(mock.patch.dict(os.environ, {packets.TOKEN_VARIABLE: token}, BELLWETHER_SECRET=str(secret)))
+        node = self.cluster.new_node()
+        (self.data / str(restored["port"])).rename(node.data)
+        node.start("--clusterip", node.address, "--logins", self.data / "logins.json")
+        until(lambda: self.cluster.is_voter(node), "the restored node leads")
+        return self.cluster.wait_until_serving()
+
+    def test_restored_node_of_a13edd5a_keeps_its_offsets_and_writes_on_in_a_reused_segment(self):
+        self.check_restored_node("a13edd5a")
+
+    def check_restored_node(self, release):
+        def audit():
+            lines = self.cluster.ctl("tail", "--topic", "audit", "--json").stdout.splitlines()
+            return [[one["offset"], one["message"]] for one in map(json.loads, lines)]
+        restored = self.unpack(release)["restored"]
+        node = self.start_restored(restored)
+        self.assertEqual(restored["audit"], audit())
+        self.cluster.ctl("append", "--topic", "audit", "new").check_returncode()
+        node.kill()
+        node.start()
+        self.cluster.wait_until_serving()
+        self.assertEqual([*restored["audit"], [restored["audit"][-1][0] + 1, "new"]], audit())
+        node.stop()
+        ctl("inspect", node.data, "--verify")
+
+    def test_login_that_a13edd5a_has_revoked_stays_revoked_until_the_undo(self):
+        self.check_revoked_login("a13edd5a")
+
+    def check_revoked_login(self, release):
+        restored = self.unpack(release)["restored"]
+        # The archive lacks the provider's private key, so the provider gets a new one.
+        issuer = Issuer(self.addCleanup)
+        (self.data / "keys.json").write_text(json.dumps({"keys": [issuer.keys[0].jwk]}))
+        url = json.loads((self.data / "logins.json").read_text())["sso"]["issuer"]
+        former, other = (issuer.jwt(name, "staff", iss=url) for name in ("former", "other"))
+        node = self.start_restored(restored)
+        until(lambda: not refusal(node, other), "the node serves another login")
+        self.assertIn("was revoked", refusal(node, former))
+        self.cluster.ctl("revoke", restored["revoked"], "--undo").check_returncode()
+        until(lambda: not refusal(node, former), "the node serves the login again")
+
+    # ---- the seventh release, which has a work queue
+
+    def check_queue(self, release):
+        """The release's worker has released each unfinished job once, so this is their second attempt."""
+        queue = expected_of(release)["queue"]
+        self.check_jobs(queue, dict.fromkeys(queue["unfinished"], 2))
+        group = json.loads(self.cluster.ctl("group", queue["group"], "--json").stdout)
+        failed = len(queue["dead_letters_in_failed"])
+        counts = {"waiting": 0, "running": 0, "failed": failed, "dead_letters": failed, "lost": 0, "skipped": 0}
+        self.assertEqual(counts, group["jobs"])
+
+    def check_jobs(self, queue, attempts):
+        """A worker gets exactly the offsets in `attempts`, and then a new job. An old job's value is its offset."""
+        group, topic = queue["group"], queue["topic"]
+        leader = self.cluster.wait_until_serving()
+        with Worker(lambda: Connection(leader.port), group, [topic]) as worker:
+            configs = {**EARLIEST, DEAD_LETTERS: "failed", COPIES: "true"}
+            self.assertLessEqual(configs.items(), group_configs(worker.kafka, group).items())
+            self.assertEqual({(topic, 0): len(attempts)}, share_offsets(worker.kafka, group, "lag"))
+            jobs = worker.join().take(len(attempts))
+            self.assertEqual([(offset, attempt, str(offset).encode()) for offset, attempt in attempts.items()],
+                             sorted((job.offset, job.attempt, job.value) for job in jobs))
+            self.assertEqual(0, worker.acknowledge(jobs))
+            # Jobs are delivered oldest first, so a finished job that ran again would precede this one.
+            self.cluster.ctl("append", "--topic", topic, "new").check_returncode()
+            [job] = worker.take(1)
+            self.assertEqual((b"new", 1, 0), (job.value, job.attempt, worker.acknowledge([job])))
+            self.assertEqual(([], 0), (worker.poll(), error_in(worker.last)))
+            self.assertEqual({(topic, 0): job.offset + 1}, share_offsets(worker.kafka, group))
+        self.check_dead_letters(queue)
+
+    def check_dead_letters(self, queue):
+        lines = self.cluster.ctl("tail", "--topic", "failed", "--json").stdout.splitlines()
+        self.assertEqual(len(queue["dead_letters_in_failed"]), len(lines), lines)
+        for offset, letter in zip(map(str, queue["dead_letters_in_failed"]), map(json.loads, lines)):
+            headers = {header["name"].removeprefix("__dlq.errors."): header["value"] for header in letter["headers"]}
+            self.assertEqual(offset, letter["message"])
+            self.assertEqual({"topic": queue["topic"], "partition": "0", "offset": offset, "group": queue["group"],
+                              "delivery.count": "1", "message": "Offset rejected by client."}, headers)
+
+    @with_kcat
+    def test_of_bbc308c1_opens_whole_with_its_groups_and_its_queue(self):
+        self.check_consumer_protocol("bbc308c1")
+        self.check_queue("bbc308c1")
+
+    @with_kcat
+    def test_backup_of_bbc308c1_is_restored_topic_by_topic(self):
+        self.check_restore_of_queue_by_topic("bbc308c1")
+
+    def check_restore_of_queue_by_topic(self, release):
+        self.check_restore_of_topics_without_gaps(release)
+        queue = expected_of(release)["queue"]
+        for topic in ("failed", queue["topic"]):
+            ctl("restore", self.data / "backup", "--topic", topic, "--clusterip", self.cluster.nodes[0].address)
+        # This restore resumes at the oldest unfinished job, and all later ones of the 30 run again (docs/backup.md).
+        self.check_jobs(queue, dict.fromkeys(range(min(queue["unfinished"]), 30), 1))
+
+    @with_kcat
+    def test_backup_of_bbc308c1_is_restored_whole_and_its_topics_with_gaps_one_by_one(self):
+        self.check_topics_with_gaps(self.check_restore("bbc308c1"))
+        self.check_queue("bbc308c1")
+
+    @with_kcat
+    @s3_server.needs_s3_server
+    def test_bucket_of_bbc308c1_is_restored_whole(self):
+        self.check_bucket_restore("bbc308c1")
+        self.check_queue("bbc308c1")
+
+    @s3_server.needs_s3_server
+    def test_bucket_of_bbc308c1_is_continued(self):
+        self.check_bucket_continues("bbc308c1")
+
+    def test_restored_node_of_bbc308c1_keeps_its_offsets_and_writes_on_in_a_reused_segment(self):
+        self.check_restored_node("bbc308c1")
+
+    def test_login_that_bbc308c1_has_revoked_stays_revoked_until_the_undo(self):
+        self.check_revoked_login("bbc308c1")
+
+    # ---- the eighth release, which has jobs that wait for a retry
+
+    def check_retries(self, release):
+        """An HTTP worker has released each unfinished job once. A new leader begins their back-off again."""
+        queue = expected_of(release)["http_queue"]
+        group, topic = queue["group"], queue["topic"]
+        leader = self.cluster.wait_until_serving()
+        self.assertIn("; level 10\n", self.cluster.ctl("status").stdout.decode())
+        with Connection(leader.port) as kafka:
+            self.assertEqual(str(1000 * queue["back_off_s"]), group_configs(kafka, group)["share.retry.backoff.ms"])
+        worker, jobs = HttpWorker(leader.address, group, topic), []
+        while len(jobs) < len(queue["unfinished"]):
+            taken = worker.take(10)
+            self.assertTrue(taken, jobs)
+            self.assertEqual(200, worker.settle("accept", taken), worker.last)
+            jobs += taken
+        self.assertEqual([(offset, 2) for offset in queue["unfinished"]],
+                         sorted((job["offset"], job["attempt"]) for job in jobs))
+        # Jobs are delivered oldest first, so a finished job that ran again would precede this one.
+        self.cluster.ctl("append", "--topic", topic, "new").check_returncode()
+        self.assertEqual([("new", 1)], [(job["message"], job["attempt"]) for job in worker.take(10)])
+
+    @with_kcat
+    def test_of_133608f3_opens_whole_with_its_groups_and_its_queues(self):
+        self.check_consumer_protocol("133608f3")
+        self.check_queue("133608f3")
+        self.check_retries("133608f3")
+
+    @with_kcat
+    def test_backup_of_133608f3_is_restored_topic_by_topic(self):
+        self.check_restore_of_queue_by_topic("133608f3")
+
+    @with_kcat
+    def test_backup_of_133608f3_is_restored_whole_and_its_topics_with_gaps_one_by_one(self):
+        self.check_topics_with_gaps(self.check_restore("133608f3"))
+        self.check_queue("133608f3")
+        self.check_retries("133608f3")
+
+    @with_kcat
+    @s3_server.needs_s3_server
+    def test_bucket_of_133608f3_is_restored_whole(self):
+        self.check_bucket_restore("133608f3")
+        self.check_queue("133608f3")
+        self.check_retries("133608f3")
+
+    @s3_server.needs_s3_server
+    def test_bucket_of_133608f3_is_continued(self):
+        self.check_bucket_continues("133608f3")
+
+    def test_restored_node_of_133608f3_keeps_its_offsets_and_writes_on_in_a_reused_segment(self):
+        self.check_restored_node("133608f3")
+
+    def test_login_that_133608f3_has_revoked_stays_revoked_until_the_undo(self):
+        self.check_revoked_login("133608f3")
+
+    # ---- secured clusters
+
+    def test_of_0ea03a2_that_was_closed_stays_closed_and_knows_its_tokens(self):
+        self.check_secured("0ea03a2")
+
+    def test_of_c5dbd229_that_was_closed_stays_closed_and_knows_its_tokens(self):
+        self.check_secured("c5dbd229")
+
+    def test_of_6acea481_that_was_secured_stays_secured_and_knows_its_tokens(self):
+        self.check_secured("6acea481")
+
+    def test_of_528fc75d_that_was_secured_stays_secured_and_knows_its_tokens(self):
+        self.check_secured("528fc75d")
+
+    def test_of_a13edd5a_that_was_secured_stays_secured_and_knows_its_tokens(self):
+        self.check_secured("a13edd5a")
+
+    def test_of_bbc308c1_that_was_secured_stays_secured_and_knows_its_tokens(self):
+        self.check_secured("bbc308c1")
+
+    def test_of_133608f3_that_was_secured_stays_secured_and_knows_its_tokens(self):
+        self.check_secured("133608f3")
+
+    def check_secured(self, release):
+        port = self.unpack(release)["closed_port"]
+        (self.data / "cluster.secret").chmod(0o600)
+        billing = (self.data / "billing.token").read_text().strip()
+        stranger = ctl("token", "web", "all", "--secret", self.data / "cluster.secret").strip()
+        repeated = {"type": "append", "message": "again", "producer": 4, "sequence": 1}
+        with mock.patch.dict(os.environ, {packets.TOKEN_VARIABLE: billing}):
+            node = self.start_on([port], "--secret", self.data / "cluster.secret")
+            self.assertEqual([b"private"], until(lambda: packets.tail(node.address), "the node accepts tokens"))
+            self.assertEqual(("appended", 0), tuple(node.ask(repeated).get(field) for field in ("type", "offset")))
+            self.check_appends(node, 1)
+        with mock.patch.dict(os.environ, {packets.TOKEN_VARIABLE: stranger}):
+            self.assert_error("unknown-producer", node.ask(repeated))
+        self.assert_error("refused", node.ask({"type": "status"}))
+        node.stop()
+        node.start("--clusterip", node.address)
+        self.assertEqual(2, node.wait_for_exit(), "it would show everything to strangers")
+
+
+class ReleasedAgent(ReleaseData, AgentTest):
+    def test_of_133608f3_keeps_its_service_and_announces_it_again(self):
+        expected = self.unpack("133608f3")
+        leader = self.start_on(expected["ports"])
+        service = expected["agent"]["service"]
+        _, _, name, *flags = expected["agent"]["flags"].split()
+        agent = self.cluster.new_agent(name)
+        (self.data / str(expected["agent"]["port"])).rename(agent.data)
+        agent.start("--clusterip", leader.address, *flags).wait_until_ready()
+        self.assertEqual([service], local_services(agent))
+        until(lambda: passing_hosts(leader, service) == [name], "the service passes")
+        self.assertEqual([service], services_in_catalog(leader, agent))
+        [entry] = get(agent, f"/v1/health/service/{service}")
+        self.assertEqual((flags[-1], 5432), (entry["Node"]["Address"], entry["Service"]["Port"]))
