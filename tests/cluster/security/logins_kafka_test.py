@@ -1,5 +1,6 @@
 """Kafka's clients with JWTs (docs/internals/logins.md, LI12). tests/unit/api/kafka/sasl_test.cpp has each rule."""
 import shutil
+import signal
 import ssl
 import subprocess
 import time
@@ -147,7 +148,11 @@ class KafkaAndTheProvider(WithJwts):
             end = endpoint.last_expiry + leeway_s if number else 0
             until(lambda: time.time() > end, "every JWT that has been used so far has expired")
             if number == 3:
-                self.cluster.wait_until_serving().kill()
+                # kafka-python 2.0.2 raises from poll() if a server dies between accepting it and its login.
+                leader = self.cluster.wait_until_serving()
+                clients["kafka-python"].process.send_signal(signal.SIGSTOP)
+                leader.kill()
+                clients["kafka-python"].process.send_signal(signal.SIGCONT)
             self.produce(order)
             for name, client in clients.items():
                 until(lambda: order in client.said("handled"), f"{name} has handled {order}")
