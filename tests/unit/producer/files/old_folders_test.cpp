@@ -2,7 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "shipping.hpp"
+#include "log_folder.hpp"
 
 namespace bellwether::producer::files::old_folders_test {
 namespace {
@@ -22,30 +22,6 @@ std::string many_lines() {
   for (int line = 0; line < 200; ++line) text += "line " + std::to_string(line) + "\n";
   return text;
 }
-
-class LogFolder : public testing::Test {
- protected:
-  LogFolder() {
-    shipping.options.files.patterns = {"/log/*"};
-    shipping.state = "bellwether-producer state 1\ndestination logs\nend\n";
-    shipping.partitions = 101;
-  }
-  void turns(int count, int each_ms = 100) {
-    for (int turn = 0; turn < count; ++turn) {
-      shipping.step(std::chrono::milliseconds(each_ms));
-      shipping.deliver_one();
-      shipping.answer();
-    }
-  }
-  void ship() { turns(60, 1000); }
-  void write(const std::string& path, const std::string& text) {
-    files.append(path, text);
-    ship();
-  }
-
-  Shipping shipping;
-  MemoryFiles& files = shipping.files;
-};
 
 // A new file named like a rotation was taken for a copy without being read.
 TEST_F(LogFolder, ANewDailyFileIsALogOfItsOwn) {

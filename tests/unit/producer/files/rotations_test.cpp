@@ -2,7 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "shipping.hpp"
+#include "log_folder.hpp"
 
 namespace bellwether::producer::files::rotations_test {
 namespace {
@@ -15,27 +15,9 @@ const std::string app = "/log/app.log";
 const std::string worker = "/log/app.1.log";
 const std::string daily = "/log/app-20270103.log";
 
-class RotatedFiles : public testing::Test {
+class RotatedFiles : public LogFolder {
  protected:
-  RotatedFiles() {
-    shipping.options.files.patterns = {"/log/*.log"};
-    shipping.state = "bellwether-producer state 1\ndestination logs\nend\n";
-    shipping.partitions = 101;
-  }
-  void ship() {
-    for (int turn = 0; turn < 30; ++turn) {
-      shipping.step(std::chrono::seconds(1));
-      shipping.deliver_one();
-      shipping.answer();
-    }
-  }
-  void write(const std::string& path, const std::string& text) {
-    files.append(path, text);
-    ship();
-  }
-
-  Shipping shipping;
-  MemoryFiles& files = shipping.files;
+  RotatedFiles() { shipping.options.files.patterns = {"/log/*.log"}; }
 };
 
 TEST_F(RotatedFiles, ACopyAndATruncationWithinALookRepeatNothing) {
