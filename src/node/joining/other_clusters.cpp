@@ -54,14 +54,14 @@ void OtherClusters::look_after(std::chrono::seconds pause) {
 void OtherClusters::look() {
   look_after(asks_every);
   greeted_.clear();
-  std::vector<std::string> strangers = seeds_;
-  for (const auto& [id, member] : events_.state().members().all()) std::erase(strangers, member.address);
-  if (strangers.empty()) return;
+  std::vector<std::string> non_members = seeds_;
+  for (const auto& [id, member] : events_.state().members().all()) std::erase(non_members, member.address);
+  if (non_members.empty()) return;
   auto done = [this](const std::vector<Inquiry::Finding>& findings) {
     meet(findings);
     events_.on_asked(findings);
   };
-  std::make_shared<Inquiry>(io_, std::move(strangers), answers_within, std::move(done))->start();
+  std::make_shared<Inquiry>(io_, std::move(non_members), answers_within, std::move(done))->start();
 }
 
 void OtherClusters::meet(const std::vector<Inquiry::Finding>& findings) {
@@ -109,15 +109,15 @@ void greet(asio::io_context& io, const std::string& address, Hello own, std::fun
                              [done = std::move(done)](const std::exception_ptr&) { done(); });
 }
 
-std::vector<Inquiry::Finding> strangers_among(const std::vector<Inquiry::Finding>& findings,
+std::vector<Inquiry::Finding> unrelated_among(const std::vector<Inquiry::Finding>& findings,
                                               const std::string& cluster,
                                               const std::vector<std::string>& former) {
-  std::vector<Inquiry::Finding> strangers;
+  std::vector<Inquiry::Finding> unrelated;
   for (const auto& finding : findings) {
     if (relation_of(cluster, former, finding.status.cluster, finding.status.former) == Relation::unrelated)
-      strangers.push_back(finding);
+      unrelated.push_back(finding);
   }
-  return strangers;
+  return unrelated;
 }
 
 }  // namespace bellwether::node

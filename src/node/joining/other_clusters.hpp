@@ -68,7 +68,7 @@ inline bool is_greeting(const Hello& hello) { return hello.to == nobody; }
 
 // Returns the members of unrelated clusters. A cluster is related to `cluster` if one of them was recovered from the other;
 // `former` has the names of the clusters from which `cluster` was recovered.
-std::vector<Inquiry::Finding> strangers_among(const std::vector<Inquiry::Finding>& findings,
+std::vector<Inquiry::Finding> unrelated_among(const std::vector<Inquiry::Finding>& findings,
                                               const std::string& cluster,
                                               const std::vector<std::string>& former);
 

@@ -205,11 +205,11 @@ void Startup::observe_as_member() {
   foreign_ = std::move(around.foreign);
   successors_ = std::move(around.successors);
 
-  const Findings strangers = strangers_among(findings_, cluster, tail.former());
+  const Findings unrelated = unrelated_among(findings_, cluster, tail.former());
   const auto note = read_founding_note(data_.directory().path(), cluster);
   if (note && note->claimed_address == options_.advertise) claimant_ = note->claimant;
   // With --allow-open, a node without the secret may have responded.
-  for (const auto& other : note && !claimant_ && !options_.allow_open ? strangers : Findings()) {
+  for (const auto& other : note && !claimant_ && !options_.allow_open ? unrelated : Findings()) {
     if (!may_claim(other.status) || !has_member_at(other.status, options_.advertise) ||
         !must_give_way(*note, tail.members(), other.status, wall_clock_ms()))
       continue;

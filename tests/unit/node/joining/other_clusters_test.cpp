@@ -13,13 +13,13 @@ std::vector<Inquiry::Finding> member_of(const std::string& cluster, std::vector<
 }
 
 TEST(OtherClusters, AMemberOfAnotherClusterIsAStranger) {
-  EXPECT_EQ(strangers_among(member_of("crows"), "owls", {}).size(), 1u);
-  EXPECT_EQ(strangers_among(member_of("owls"), "owls", {}).size(), 0u);
+  EXPECT_EQ(unrelated_among(member_of("crows"), "owls", {}).size(), 1u);
+  EXPECT_EQ(unrelated_among(member_of("owls"), "owls", {}).size(), 0u);
 }
 
 TEST(OtherClusters, WhatAClusterWasRecoveredAsIsNoStranger) {
-  EXPECT_EQ(strangers_among(member_of("crows"), "owls", {"crows"}).size(), 0u);
-  EXPECT_EQ(strangers_among(member_of("crows", {"owls"}), "owls", {}).size(), 0u);
+  EXPECT_EQ(unrelated_among(member_of("crows"), "owls", {"crows"}).size(), 0u);
+  EXPECT_EQ(unrelated_among(member_of("crows", {"owls"}), "owls", {}).size(), 0u);
 }
 
 }  // namespace
