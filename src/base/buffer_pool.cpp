@@ -9,7 +9,7 @@ namespace bellwether {
 namespace {
 
 // This pool is never destroyed, because other threads may still free buffers while the process exits.
-BufferPool* receive_buffer_pool = nullptr;
+BufferPool* transfer_buffer_pool = nullptr;
 
 std::shared_ptr<std::byte[]> heap_buffer(std::size_t bytes) {
   return std::shared_ptr<std::byte[]>(new std::byte[bytes]);
@@ -73,11 +73,11 @@ void BufferPool::give_back(Mapping mapping) {
 }
 
 void pool_transfer_buffers() {
-  if (receive_buffer_pool == nullptr) receive_buffer_pool = new BufferPool();
+  if (transfer_buffer_pool == nullptr) transfer_buffer_pool = new BufferPool();
 }
 
 std::shared_ptr<std::byte[]> new_transfer_buffer(std::size_t bytes) {
-  return receive_buffer_pool == nullptr ? heap_buffer(bytes) : receive_buffer_pool->take(bytes);
+  return transfer_buffer_pool == nullptr ? heap_buffer(bytes) : transfer_buffer_pool->take(bytes);
 }
 
 }  // namespace bellwether

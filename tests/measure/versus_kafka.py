@@ -7,6 +7,7 @@ import argparse
 import collections
 import contextlib
 import dataclasses
+import io
 import itertools
 import json
 import mmap
@@ -21,7 +22,7 @@ import subprocess
 import tempfile
 import threading
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 
 import rig
 import apache_kafka
@@ -38,9 +39,11 @@ KAFKA_SETTINGS = ("min.insync.replicas=2", "log.segment.delete.delay.ms=200", "l
                   "group.initial.rebalance.delay.ms=0", "auto.create.topics.enable=false",
                   "log.retention.check.interval.ms=2000")
 SHOWN = ("per_s", "cpu_us", "client_cpu_us", "p50_ms", "p99_ms", "e2e_p50_ms", "e2e_p99_ms", "read_ratio",
-         "write_ratio", "resident_mib", "disk_mib", "disk_mb_per_s", "share_of_disk", "pause_ms")
+         "disk_read_mb", "write_ratio", "resident_mib", "disk_mib", "disk_mb_per_s", "share_of_disk", "pause_ms")
 # Each partition of a steady load keeps so many bytes.
 RETAINED_BYTES = 100_000_000
+# A cached row is repeated if more than this share of its bytes came from the disk.
+DISK_SHARE_MAX, REPEATS_MAX = 0.01, 3
 
 
 @dataclasses.dataclass
@@ -84,11 +87,19 @@ class System:
         counters = pathlib.Path(f"/sys/dev/block/{os.major(device)}:{os.minor(device)}/stat")
         return 512 * int(counters.read_text().split()[6]) if counters.exists() else self.total("io", "write_bytes")
 
-    def drop_page_cache(self) -> None:
-        os.sync()
+    def each_file(self, action: Callable[[io.BufferedReader], object]) -> None:
         for path in self.folder.rglob("*"):
             with contextlib.suppress(FileNotFoundError, IsADirectoryError), open(path, "rb") as file:
-                os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
+                action(file)
+
+    def drop_page_cache(self) -> None:
+        os.sync()
+        self.each_file(lambda file: os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED))
+
+    def fill_page_cache(self) -> None:
+        """A virtual machine may drop an unused file from the page cache within a minute."""
+        buffer = bytearray(1 << 20)
+        self.each_file(lambda file: sum(iter(lambda: file.readinto(buffer), 0)))
 
 
 @dataclasses.dataclass
@@ -101,13 +112,13 @@ class Load:
 
 
 @contextlib.contextmanager
-def running(name: str, programs: pathlib.Path) -> Iterator[System]:
+def running(name: str, programs: pathlib.Path, flags: Sequence[str] = ()) -> Iterator[System]:
     if name.startswith("kafka"):
         with apache_kafka.brokers(3, rig.KAFKA_JVM, KAFKA_SETTINGS) as brokers:
             settings = pathlib.Path(next(iter(brokers.values())).args[-1])
             yield System(name, settings.parent, {port: broker.pid for port, broker in brokers.items()})
     else:
-        with contextlib.closing(Cluster(programs, ["--quiet"])) as cluster:
+        with contextlib.closing(Cluster(programs, ["--quiet", *flags])) as cluster:
             yield System(name, cluster.directory, {node.port: node.process.pid for node in cluster.start(3)})
 
 
@@ -121,6 +132,16 @@ def keep_pages(gib: float) -> mmap.mmap:
     return memory
 
 
+def write_lines(path: pathlib.Path, size: int) -> None:
+    """Writes 4 MB of messages, which are lines of JSON. A fifth of each is random."""
+    chance = random.Random(1)
+    with open(path, "w") as file:
+        for _ in range(4_000_000 // size):
+            print("".join(f'{{"id":"{chance.getrandbits(80):020x}","service":"checkout","level":"info","text":'
+                          f'"order {chance.choice(["was paid", "was sent"])}","try":{chance.randrange(9)}}}'
+                          .ljust(100) for _ in range(size // 100)), file=file)
+
+
 class Clients:
     """Runs librdkafka and Kafka's tools on the topics of one turn at a time."""
 
@@ -129,14 +150,8 @@ class Clients:
         prefix = options.librdkafka.resolve()
         subprocess.run(["cc", "-O2", DRIVERS / "load.c", "-o", work / "load", f"-I{prefix}/include", f"-L{prefix}/lib",
                         f"-Wl,-rpath,{prefix}/lib", "-lrdkafka", "-pthread"], check=True)
-        # The messages are lines of JSON, of which a fifth is random.
-        chance = random.Random(1)
         for size in (100, 1000):
-            with open(work / f"lines-{size}", "w") as file:
-                for _ in range(4_000_000 // size):
-                    print("".join(f'{{"id":"{chance.getrandbits(80):020x}","service":"checkout","level":"info","text":'
-                                  f'"order {chance.choice(["was paid", "was sent"])}","try":{chance.randrange(9)}}}'
-                                  .ljust(100) for _ in range(size // 100)), file=file)
+            write_lines(work / f"lines-{size}", size)
         self.jvm = processes.start(["java", "-Xmx512M", "-Dorg.slf4j.simpleLogger.defaultLogLevel=error", "-cp",
                                     apache_kafka.class_path(apache_kafka.TOOLS), DRIVERS / "Tools.java"],
                                    stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
@@ -149,12 +164,13 @@ class Clients:
         perf = self.options.profile and processes.start(
             ["perf", "record", "-qg", "-F999", "-o", self.options.profile / f"{self.topic}-{next(self.numbers)}.perf",
              "-p", ",".join(map(str, system.pids_by_port.values()))])
-        cpu_s, read_bytes = system.cpu_s(), system.total("io", "rchar")
+        cpu_s, read_bytes, disk_bytes = system.cpu_s(), system.total("io", "rchar"), system.total("io", "read_bytes")
         figures = work()
         time.sleep(0.1)  # the slowest follower's work counts, too
         count = figures["messages"]
         figures |= {"per_s": count / figures["seconds"], "cpu_us": 1e6 * (system.cpu_s() - cpu_s) / count,
                     "read_ratio": (system.total("io", "rchar") - read_bytes) / (count * size),
+                    "disk_read_mb": (system.total("io", "read_bytes") - disk_bytes) / 1e6,
                     "resident_mib": system.total("status", "VmRSS") / 1024}
         if "client_cpu_s" in figures:
             figures["client_cpu_us"] = 1e6 * figures["client_cpu_s"] / count
@@ -183,6 +199,16 @@ class Clients:
     def consume(self, **more: object) -> Figures:
         with self.librdkafka("consume", **more) as (_, run):
             return self.measured(1000, run)
+
+    def cached(self, read: Callable[[], Figures]) -> Figures:
+        """Runs a read of 1 KB messages that has to come from the page cache."""
+        for _ in range(1 + REPEATS_MAX):
+            self.system.fill_page_cache()
+            figures = read()
+            if figures["disk_read_mb"] <= DISK_SHARE_MAX * figures["messages"] / 1000:
+                return figures
+        print(f"{self.topic}: a cached row keeps reading from the disk; see its disk_read_mb.", flush=True)
+        return figures
 
     def tool(self, name: str, size: int, count: int, *words: object) -> Figures:
         count = max(int(count * self.options.scale), 100)
@@ -274,9 +300,9 @@ def backlog(clients: Clients) -> Rows:
     count = clients.java_produce(1000, 1_000_000)["messages"]
     os.sync()
     yield "first", clients.consume(count=count)
-    yield "again", clients.consume(count=count)
-    yield "again, Java", clients.tool("ConsumerPerformance", 1000, 1_000_000)
-    yield "again, 1 of 12", clients.consume(only=5)
+    yield "again", clients.cached(lambda: clients.consume(count=count))
+    yield "again, Java", clients.cached(lambda: clients.tool("ConsumerPerformance", 1000, 1_000_000))
+    yield "again, 1 of 12", clients.cached(lambda: clients.consume(only=5))
     clients.system.drop_page_cache()
     yield "cold", clients.consume(count=count)
     clients.system.drop_page_cache()
@@ -284,8 +310,11 @@ def backlog(clients: Clients) -> Rows:
 
 
 def large_batches(clients: Clients) -> Rows:
-    clients.produce(1000, 2.5)
-    yield "1 of 12", clients.consume(only=5)
+    count = clients.produce(1000, 5)["messages"]
+    os.sync()
+    yield "first", clients.consume(count=count)
+    yield "again", clients.cached(lambda: clients.consume(count=count))
+    yield "1 of 12", clients.cached(lambda: clients.consume(only=5))
 
 
 def kill_leader(clients: Clients) -> Rows:
@@ -311,7 +340,7 @@ def take_turn(clients: Clients, load: str, system: System) -> Rows:
     with contextlib.ExitStack() as stack:
         # A cluster that has lost a node is of no use for the next turn.
         if run is kill_leader:
-            system = stack.enter_context(running(system.name, clients.options.bin))
+            system = stack.enter_context(running(system.name, clients.options.bin, clients.options.node_flag))
         clients.create_topics(system, LOADS[load])
         yield from run(clients)
         if run is not kill_leader:
@@ -336,6 +365,7 @@ def main() -> None:
     parser.add_argument("--only", nargs="+", choices=LOADS, default=list(LOADS), help="the loads")
     parser.add_argument("--systems", nargs="+", choices=SYSTEMS, default=SYSTEMS, help="kafka-sync syncs each message")
     parser.add_argument("--former-bin", type=pathlib.Path, nargs="+", default=[], help="other builds to compare")
+    parser.add_argument("--node-flag", action="append", default=[], help="for every build, as --node-flag=--NAME=VALUE")
     parser.add_argument("--rounds", type=int, default=3, help="the turns of each system")
     parser.add_argument("--minutes", type=int, default=1, help="the length of a steady load")
     parser.add_argument("--scale", type=float, default=1, help="multiplies all durations and counts")
@@ -358,7 +388,8 @@ def main() -> None:
         print(f"{'median (least, most)':37}", *(name.rjust(32) for name in [*builds, *names]), flush=True)
         for load in options.only:
             with contextlib.ExitStack() as ours:
-                compare(clients, load, [*(ours.enter_context(running(*build)) for build in builds.items()), *kafkas])
+                clusters = [ours.enter_context(running(*build, options.node_flag)) for build in builds.items()]
+                compare(clients, load, clusters + kafkas)
 
 
 if __name__ == "__main__":

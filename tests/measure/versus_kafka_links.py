@@ -2,7 +2,7 @@
 """Bellwether beside Apache Kafka where the network is the limit. Needs root, kcat, Java, Maven and micromamba.
 
 Each server has a link of the given rate, and the clients' link has no limit. Six producers and three consumers use
-15 partitions. Each line has MB/s, and the use of each server's uplink."""
+15 partitions. Each line has the MB/s of uncompressed JSON messages, and the use of each server's uplink."""
 import argparse
 import concurrent.futures
 import contextlib
@@ -19,6 +19,7 @@ import conda_forge
 from harness import network, processes
 from harness.waiting import until
 from kafka_programs import make_log
+from versus_kafka import write_lines
 
 PARTITIONS, PRODUCERS, CONSUMERS = 15, 6, 3
 SYSTEMS = ["bellwether", "spread", "kafka"]
@@ -37,7 +38,9 @@ class Loads:
         self.cluster, self.server, self.mbit, self.options = cluster, server, mbit, options
         self.kcat = f"LD_PRELOAD={options.librdkafka} kcat -E -X log_level=3 -b {server}"
         # The messages grow with the link, or the clients' CPU time would be the limit.
-        self.size = 10 * mbit
+        self.size = max(mbit // 10, 1) * 100
+        self.lines = cluster.directory / "lines"
+        write_lines(self.lines, self.size)
         self.outputs = [cluster.directory / f"read-{number}" for number in range(CONSUMERS)]
 
     def counters(self) -> list[float]:
@@ -55,8 +58,8 @@ class Loads:
         return f"{self.kcat} -t t -C -o {'end' if load == 'live' else 'beginning'} -u -f ."
 
     def run(self, load: str, client: str) -> str:
-        producer = (f"yes {'x' * self.size} | {self.kcat} -t t -P -X enable.idempotence=true "
-                    "-X queue.buffering.max.kbytes=8192")
+        producer = (f"while cat {self.lines}; do :; done | {self.kcat} -t t -P -X enable.idempotence=true "
+                    f"-X queue.buffering.max.kbytes=8192 -X compression.type={'lz4' if load == 'lz4' else 'none'}")
         outputs = self.outputs if client else []
         commands = [f"{self.consumer(client, load)} >{file}" for file in outputs]
         with contextlib.ExitStack() as running:
@@ -94,7 +97,7 @@ def measure(system: str, servers: int, mbit: int, options: argparse.Namespace) -
         for host in cluster.network.hosts:
             host.limit_at_switch(mbit)
         loads = Loads(cluster, server, mbit, options)
-        for load, client in [("writes", ""), *itertools.product(("live", "backlog"), options.consumers)]:
+        for load, client in [("writes", ""), *itertools.product(("live", "backlog"), options.consumers), ("lz4", "")]:
             print(f"{servers} x {mbit:4} Mbit/s  {system:11}{loads.run(load, client)}", flush=True)
 
 
@@ -103,7 +106,7 @@ def main() -> None:
     parser.add_argument("--links", nargs="+", default=["3x100", "5x100", "3x1000"], help="SERVERSxMBIT")
     parser.add_argument("--systems", nargs="+", choices=SYSTEMS, default=SYSTEMS,
                         help="spread is Bellwether with --spread-consumers auto")
-    parser.add_argument("--consumers", nargs="+", choices=["librdkafka", "java"], default=["librdkafka", "java"])
+    parser.add_argument("--consumers", nargs="*", choices=["librdkafka", "java"], default=["librdkafka", "java"])
     parser.add_argument("--seconds", type=float, default=12, help="the length of each measurement")
     options = parser.parse_args()
     if obstacle := network.why_not():
