@@ -24,7 +24,7 @@ class Flag:
         self.environment = (re.search(r"\(Env:([A-Z_]+)\)", rest) or [None, ""])[1]
         rest = NOISE.sub("", " " + rest).strip()
         found = TYPE.search(rest)
-        self.choices = (found["choices"] or "").split(",") if found and found["choices"] else []
+        self.choices = found["choices"].split("|" if "|" in found["choices"] else ",") if found and found["choices"] else []
         rest = TYPE.sub("", rest)
         self.value, _, self.default = re.sub(r" x \d+", "", rest).partition("=")  # no value: it is a switch
 
@@ -87,7 +87,7 @@ def roff_flag(flag):
     value = f" \\fI{roff(flag.value)}\\fR" if flag.value else ""
     more = []
     if flag.choices:
-        more.append("one of " + ", ".join(flag.choices))
+        more.append("one of " + (" | " if "," in "".join(flag.choices) else ", ").join(flag.choices))
     if flag.default:
         more.append(f"default: {flag.default}")
     if flag.environment:

@@ -8,6 +8,7 @@
 #include "access/openssl_types.hpp"
 #include "base/base64.hpp"
 #include "base/hex.hpp"
+#include "base/join.hpp"
 #include "transport/url.hpp"
 
 namespace bellwether::bucket {
@@ -33,7 +34,7 @@ std::string hmac_sha256(std::string_view key, std::string_view text) {
 std::string canonical_query(const S3Request& request) {
   std::string text;
   for (const auto& [name, value] : request.query)
-    text += (text.empty() ? "" : "&") + name + "=" + transport::percent_encoded(value, "-_.~");
+    add_to_list(text, name + "=" + transport::percent_encoded(value, "-_.~"), "&");
   return text;
 }
 
@@ -67,7 +68,7 @@ std::string signed_headers(S3Request request, const AccessKey& key, const std::s
   for (const auto& [name, value] : request.headers) {
     if (value.empty()) continue;
     canonical.append(name).append(":").append(value).append("\n");
-    names.append(names.empty() ? "" : ";").append(name);
+    add_to_list(names, name, ";");
     if (name != "host") lines.append(name).append(": ").append(value).append("\r\n");
   }
   canonical += "\n" + names + "\n" + body_hash;
@@ -76,7 +77,7 @@ std::string signed_headers(S3Request request, const AccessKey& key, const std::s
   std::string signing_key = "AWS4" + key.secret;
   for (const std::string& part :
        std::array<std::string, 4>{time.substr(0, 8), region, "s3", "aws4_request"}) {
-    scope.append(scope.empty() ? "" : "/").append(part);
+    add_to_list(scope, part, "/");
     signing_key = hmac_sha256(signing_key, part);
   }
   const std::string signature =

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/join.hpp"
+
 namespace bellwether::client {
 
 // A slash may be part of a group's name.
@@ -22,7 +24,7 @@ asio::awaitable<HttpClient::Outcome> OffsetCommits::commit(HttpClient& http, Htt
   // or if the group is further in one of them.
   if (next.size() > 1 && std::ranges::all_of(next, [](const auto& offset) { return offset.has_value(); })) {
     std::string list;
-    for (const auto& offset : next) list += (list.empty() ? "" : ",") + std::to_string(*offset);
+    for (const auto& offset : next) add_to_list(list, std::to_string(*offset), ",");
     auto request = put("\"next\":[" + list + "]");
     HttpClient::Outcome outcome = co_await std::move(request);
     if (!outcome) co_return outcome;

@@ -9,6 +9,7 @@
 #include <string_view>
 #include <system_error>
 
+#include "base/join.hpp"
 #include "settings/config_file.hpp"
 #include "settings/environment.hpp"
 #include "settings/plain_text.hpp"
@@ -37,8 +38,7 @@ Result<std::map<std::string, std::string>> values_in(const fs::path& path) {
           std::errc::invalid_argument,
           line.place + ": this file takes clusterip = HOST:PORT, token = FILE, secret = FILE and ca = FILE");
     }
-    std::string& value = values[name];
-    value += (value.empty() ? "" : ",") + *line.value;
+    add_to_list(values[name], *line.value, ",");
   }
   return values;
 }

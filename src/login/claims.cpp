@@ -6,6 +6,7 @@
 #include <sstream>
 #include <vector>
 
+#include "base/join.hpp"
 #include "base/printable.hpp"
 #include "protocol/plain_json.hpp"
 
@@ -111,7 +112,7 @@ std::optional<std::string> rights_of(const Json& claims, const Provider& provide
     if (!matches(rule, claims)) continue;
     if (!rights) rights.emplace();
     for (const std::string& word : rule.permissions) {
-      if (seen.insert(word).second) rights->append(rights->empty() ? "" : " ").append(word);
+      if (seen.insert(word).second) add_to_list(*rights, word, " ");
     }
   }
   return rights;

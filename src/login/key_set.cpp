@@ -9,6 +9,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/base64.hpp"
+#include "base/join.hpp"
 #include "login/strict_json.hpp"
 
 namespace bellwether::login {
@@ -103,11 +104,7 @@ bool PublicKey::has_signed(std::string_view jwt, std::string_view signature) con
   return is_valid;
 }
 
-std::string KeySet::text() const {
-  std::string list;
-  for (const PublicKey& key : keys) list.append(list.empty() ? "" : ",").append(key.jwk);
-  return R"({"keys":[)" + list + "]}";
-}
+std::string KeySet::text() const { return R"({"keys":[)" + join(keys, ",", &PublicKey::jwk) + "]}"; }
 
 Result<KeySet> parse_key_set(std::string_view text) {
   const auto parsed = parse_object(text);

@@ -10,6 +10,7 @@
 
 #include "access/grant.hpp"
 #include "base/ascii.hpp"
+#include "base/join.hpp"
 #include "login/strict_json.hpp"
 #include "settings/amount.hpp"
 #include "settings/credentials.hpp"
@@ -91,7 +92,7 @@ Rule read_rule(const Json& entry) {
   std::istringstream words(allow->get<std::string>());
   std::string rights;
   for (std::string word; words >> word;) {
-    rights.append(rights.empty() ? "" : " ").append(word);
+    add_to_list(rights, word, " ");
     rule.permissions.push_back(word);
   }
   if (const auto grant = access::Grant::of_login({}, rights, 0, {}); !grant)

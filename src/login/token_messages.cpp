@@ -4,6 +4,7 @@
 
 #include "access/authentication.hpp"
 #include "base/base64.hpp"
+#include "base/join.hpp"
 #include "base/parse_integer.hpp"
 #include "base/printable.hpp"
 #include "login/strict_json.hpp"
@@ -52,8 +53,7 @@ TokenPost token_post(const Logins::TokenRequest& request, const DashboardClient&
                      const std::string& secret, bool is_secret_in_body) {
   TokenPost post{"Content-Type: application/x-www-form-urlencoded\r\n", {}};
   const auto add = [&form = post.form](std::string_view name, std::string_view value) {
-    if (!value.empty())
-      form.append(form.empty() ? "" : "&").append(name).append("=").append(form_encoded(value));
+    if (!value.empty()) add_to_list(form, std::string(name) + "=" + form_encoded(value), "&");
   };
   const bool begins_device_grant = !request.code_challenge.empty();
   if (begins_device_grant) {

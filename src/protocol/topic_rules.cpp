@@ -3,6 +3,8 @@
 #include <string_view>
 #include <utility>
 
+#include "base/join.hpp"
+
 namespace bellwether {
 
 Violations TopicRules::judge(const Batch& batch, std::int64_t now_ms) const {
@@ -20,7 +22,7 @@ Violations TopicRules::judge(const Batch& batch, std::int64_t now_ms) const {
 std::string warning_of(Violations violations) {
   std::string text;
   const auto add = [&](Violations one, std::string_view sentence) {
-    if ((violations & one) != 0) text.append(text.empty() ? "" : "; ").append(sentence);
+    if ((violations & one) != 0) add_to_list(text, sentence, "; ");
   };
   add(violation::missing_key,
       "a message without a key was stored in a compacted topic, and compaction will never remove it");

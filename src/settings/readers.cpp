@@ -4,6 +4,7 @@
 #include <array>
 #include <cstdlib>
 
+#include "base/join.hpp"
 #include "protocol/topic_name.hpp"
 #include "settings/address.hpp"
 #include "settings/amount.hpp"
@@ -19,10 +20,10 @@ constexpr std::array words_for_on{"true"sv, "yes"sv, "on"sv, "1"sv, "enable"sv, 
 constexpr std::array words_for_off{"false"sv,   "no"sv,       "off"sv, "0"sv,
                                    "disable"sv, "disabled"sv, "f"sv,   "n"sv};
 
-std::string joined(const std::vector<std::string>& words) {
-  std::string text;
-  for (const std::string& word : words) text += (text.empty() ? "" : ",") + word;
-  return text;
+// Commas cannot separate choices that have commas themselves, such as compact,delete.
+std::string joined(const std::vector<std::string>& choices) {
+  const bool has_comma = join(choices, "").find(',') != std::string::npos;
+  return join(choices, has_comma ? "|" : ",");
 }
 
 std::string size_in_words(std::uint64_t bytes) {
@@ -101,9 +102,7 @@ Reader into_choice(std::string& to, const std::vector<std::string>& choices) {
   const auto take = [&to, choices](std::string_view text) -> Result<void> {
     const std::string word = lower_case(unquoted(text));
     if (std::ranges::count(choices, word) == 0) {
-      std::string quoted;
-      for (const std::string& choice : choices) quoted += (quoted.empty() ? "'" : ", '") + choice + "'";
-      return bad_value(text, " is not one of " + quoted);
+      return bad_value(text, " is not one of '" + join(choices, "', '") + "'");
     }
     to = word;
     return {};

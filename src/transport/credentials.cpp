@@ -5,6 +5,7 @@
 
 #include "access/authority.hpp"
 #include "access/token.hpp"
+#include "base/join.hpp"
 #include "transport/tls_session.hpp"
 
 namespace bellwether::transport {
@@ -119,7 +120,7 @@ bool Credentials::recognise(TlsSession& session, X509_STORE_CTX& chain) const {
     session.authority = *mark;
     if (tokens_.contains(*mark)) return true;
     std::string known;
-    for (const auto& [own, token] : tokens_) known += (known.empty() ? "" : " or ") + access::to_string(own);
+    for (const auto& [own, token] : tokens_) add_to_list(known, access::to_string(own), " or ");
     session.problem =
         "it belongs to another cluster, or this one has got a new secret: its secret has the mark " +
         access::to_string(*mark) + ", and the one here " + known;

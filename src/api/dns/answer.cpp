@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "api/dns/limits.hpp"
+#include "base/join.hpp"
 #include "base/parse_integer.hpp"
 #include "base/wall_clock.hpp"
 
@@ -24,11 +25,7 @@ struct Meaning {
   std::string address = {};
 };
 
-std::string dotted(Labels labels) {
-  std::string name;
-  for (const std::string& label : labels) name.append(name.empty() ? "" : ".").append(label);
-  return name;
-}
+std::string dotted(Labels labels) { return join(labels, "."); }
 
 Meaning meaning_of(Zone::Found found, bool is_service) {
   return {found.exists ? Rcode::noerror : Rcode::nxdomain, std::move(found.endpoints), is_service};

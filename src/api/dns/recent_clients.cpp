@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "api/dns/limits.hpp"
+#include "base/join.hpp"
 #include "transport/network.hpp"
 
 namespace bellwether::dns {
@@ -19,7 +20,7 @@ std::string RecentClients::text(Time now) const {
   const Time since = now - std::chrono::hours(1);
   std::string list;
   for (const auto& [client, seen_at] : seen_at_) {
-    if (seen_at >= since) list += (list.empty() ? "" : ", ") + client.to_string();
+    if (seen_at >= since) add_to_list(list, client.to_string());
   }
   return evicted_seen_at_ >= since ? list + " and others" : list;
 }

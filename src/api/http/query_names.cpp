@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <vector>
 
+#include "base/join.hpp"
 #include "base/parse_integer.hpp"
 
 namespace bellwether::http {
@@ -88,7 +89,7 @@ std::string ignored_names(std::string_view query, std::string_view known) {
   std::string list;
   for_each_part(query, [&](std::string_view name, std::string_view) {
     if (!name.empty() && std::erase(unused, name) == 0)
-      list += (list.empty() ? "" : ", ") + access::as_name(name.substr(0, name_bytes_max));
+      add_to_list(list, access::as_name(name.substr(0, name_bytes_max)));
     return list.size() < list_bytes_max;
   });
   return list;

@@ -3,6 +3,7 @@
 #include <vector>
 
 #include "api/problems/rules.hpp"
+#include "base/join.hpp"
 #include "base/size_text.hpp"
 
 namespace bellwether::problems {
@@ -12,14 +13,12 @@ namespace {
 using MembersByValue = std::map<std::string, std::string>;
 
 void note_value(MembersByValue& values, const std::string& value, NodeId member) {
-  std::string& ids = values[value];
-  ids.append(ids.empty() ? "" : ", ").append(id_of(member));
+  add_to_list(values[value], id_of(member));
 }
 
 std::string values_in_words(const MembersByValue& values) {
   std::string list;
-  for (const auto& [value, ids] : values)
-    list.append(list.empty() ? "" : "; ").append(value).append(" on member ").append(ids);
+  for (const auto& [value, ids] : values) add_to_list(list, (value + " on member ").append(ids), "; ");
   return list;
 }
 
@@ -124,8 +123,7 @@ void check_own_setup(NodeId self, const service::Vitals& vitals, Report& report)
 
 void check_own_files(NodeId self, const service::Vitals& vitals, Report& report) {
   if (vitals.unusable_files.empty()) return;
-  std::string list;
-  for (const std::string& text : vitals.unusable_files) list.append(list.empty() ? "" : "; ").append(text);
+  const std::string list = join(vitals.unusable_files, "; ");
   report.add({.kind = Kind::unusable_file,
               .summary = "member " + id_of(self) + " cannot use what its next start needs: " + list,
               .advice =

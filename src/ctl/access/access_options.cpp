@@ -3,6 +3,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/join.hpp"
 #include "ctl/common_flags.hpp"
 #include "settings/credentials.hpp"
 #include "settings/readers.hpp"
@@ -24,7 +25,7 @@ Flag keyring_flag(Options& options) {
 
 settings::Reader into_grant(Options& options) {
   return {[&options](std::string_view word) -> Result<void> {
-    options.grant += (options.grant.empty() ? "" : " ") + std::string(word);
+    add_to_list(options.grant, word, " ");
     return {};
   }};
 }

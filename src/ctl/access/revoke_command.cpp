@@ -7,6 +7,7 @@
 
 #include "access/login_name.hpp"
 #include "base/ascii.hpp"
+#include "base/join.hpp"
 #include "ctl/access/seen_names.hpp"
 #include "ctl/cluster/member_status.hpp"
 #include "ctl/cluster/reachable_members.hpp"
@@ -102,7 +103,7 @@ int run_revoke(const Options& options) {
   std::vector<std::string> reached;
   std::string missed;
   const auto miss = [&missed](const MemberStatus& member) {
-    missed += (missed.empty() ? "" : ", ") + std::to_string(number(member.id)) + " at " + member.address;
+    add_to_list(missed, std::to_string(number(member.id)) + " at " + member.address);
   };
   for (const MemberStatus& member : *members) {
     const auto own = status_of(member.address, options.timeout);

@@ -2,6 +2,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "base/join.hpp"
 #include "base/printable.hpp"
 #include "ctl/http_calls.hpp"
 
@@ -28,9 +29,7 @@ std::string SeenNames::in_words() const {
     if (listed++ == listed_names_max)
       return text + " and " + std::to_string(emails.size() - listed_names_max) +
              " more (see bellwetherctl tokens)";
-    text.append(text.empty() ? "" : ", ")
-        .append(name)
-        .append(email.empty() ? "" : " <" + printable(email) + ">");
+    add_to_list(text, name + (email.empty() ? "" : " <" + printable(email) + ">"));
   }
   return text;
 }

@@ -8,6 +8,7 @@
 #include "access/grant.hpp"
 #include "access/login_name.hpp"
 #include "access/token.hpp"
+#include "base/join.hpp"
 #include "base/printable.hpp"
 #include "base/wall_clock.hpp"
 #include "ctl/access/jwt_view.hpp"
@@ -38,9 +39,7 @@ std::string rights_in_words(const std::string& rights) {
 
 // Several tokens may have one name. A member of an older release tells no rights.
 std::string rights_of_name(const InUse& in_use) {
-  std::string text;
-  for (const std::string& rights : in_use.rights)
-    text += (text.empty() ? "" : "; ") + rights_in_words(rights);
+  const std::string text = join(in_use.rights, "; ", rights_in_words);
   return text.empty() ? "unknown" : text;
 }
 
@@ -69,12 +68,6 @@ int explain(const std::string& path) {
                (rights.empty() ? "status and metrics only" : rights) + "\n");
 }
 
-std::string joined(const std::set<std::string>& words) {
-  std::string text;
-  for (const std::string& word : words) text += (text.empty() ? "" : ", ") + word;
-  return text;
-}
-
 }  // namespace
 
 int run_tokens(const Options& options) {
@@ -92,7 +85,7 @@ int run_tokens(const Options& options) {
     if (answer && answer->status == 403)
       return not_done(nlohmann::json::parse(answer->body).at("message").get<std::string>());
     if (!answer || answer->status != 200) {
-      missed += (missed.empty() ? "" : ", ") + std::to_string(number(member.id)) + " at " + member.address;
+      add_to_list(missed, std::to_string(number(member.id)) + " at " + member.address);
       continue;
     }
     const auto told = nlohmann::json::parse(answer->body);
@@ -103,7 +96,7 @@ int run_tokens(const Options& options) {
       in_use.last_days.insert(last_day_of(token));
       if (token.contains("rights")) in_use.rights.insert(token.at("rights").get<std::string>());
       const std::string id = std::to_string(number(member.id));
-      if (!in_use.members.ends_with(id)) in_use.members += (in_use.members.empty() ? "" : ", ") + id;
+      if (!in_use.members.ends_with(id)) add_to_list(in_use.members, id);
     }
   }
   if (options.json) {
@@ -120,9 +113,9 @@ int run_tokens(const Options& options) {
   std::vector<TableRow> rows = {{"name", "last day, UTC", "seen within an hour by members", "rights"}};
   for (const auto& [name, in_use] : by_name)
     rows.push_back({in_use.email.empty() ? name : name + " <" + printable(in_use.email) + ">",
-                    joined(in_use.last_days), in_use.members, rights_of_name(in_use)});
+                    join(in_use.last_days), in_use.members, rights_of_name(in_use)});
   std::string text = as_table(rows);
-  if (!revoked.empty()) text += "\nall revoked names: " + joined(revoked) + "\n";
+  if (!revoked.empty()) text += "\nall revoked names: " + join(revoked) + "\n";
   if (!missed.empty()) text += "\nnot asked, since they do not answer: " + missed + "\n";
   return print(text);
 }

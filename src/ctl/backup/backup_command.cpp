@@ -11,6 +11,7 @@
 
 #include "backup/reader.hpp"
 #include "backup/writer.hpp"
+#include "base/join.hpp"
 #include "base/wall_clock.hpp"
 #include "client/backup_stream.hpp"
 #include "client/request.hpp"
@@ -91,7 +92,7 @@ class Run {
       while (!done && done.error().code == gap_too_long)
         done = as_final(writer_.shorten_gap()).and_then([&] { return from(address); });
       if (done || done.error().code == std::errc::operation_not_permitted) return done;
-      why += (why.empty() ? "" : "; ") + done.error().what;
+      add_to_list(why, done.error().what, "; ");
       is_dropped = is_dropped && done.error().code == std::errc::result_out_of_range;
       may_pass = may_pass || (done.error().code != std::errc::result_out_of_range &&
                               done.error().code != std::errc::not_supported);

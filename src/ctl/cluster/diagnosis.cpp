@@ -6,6 +6,7 @@
 #include <tuple>
 #include <utility>
 
+#include "base/join.hpp"
 #include "protocol/problem_kinds.hpp"
 
 namespace bellwether::ctl {
@@ -126,8 +127,7 @@ void compare_clusters(const std::vector<Examination>& all, MergedProblems& merge
   std::map<std::string, std::string> addresses;
   for (const Examination& one : all) {
     if (!one.status) continue;
-    std::string& listed = addresses[one.status->cluster];
-    listed.append(listed.empty() ? "" : ", ").append(one.address);
+    add_to_list(addresses[one.status->cluster], one.address);
   }
   if (addresses.size() < 2) return;
   std::string summary = "the addresses belong to " + std::to_string(addresses.size()) + " different clusters";
@@ -178,7 +178,7 @@ Result<Diagnosis> diagnose(const std::vector<Examination>& all, const std::strin
   std::string errors;
   for (const Examination& one : all) {
     if (!one.list) {
-      errors.append(errors.empty() ? "" : "; ").append(one.list.error().what);
+      add_to_list(errors, one.list.error().what, "; ");
     } else if (lists.empty() || one.status->cluster == lists.front().first->cluster) {
       lists.emplace_back(&*one.status, nlohmann::json::parse(*one.list));
     }

@@ -5,6 +5,7 @@
 #include <iterator>
 #include <system_error>
 
+#include "base/join.hpp"
 #include "settings/address.hpp"
 #include "settings/number.hpp"
 #include "transport/address.hpp"
@@ -33,8 +34,7 @@ Result<MemberStatus> choose_member(const std::vector<MemberStatus>& members, con
                        [&](const MemberStatus& member) { return member.name == word; });
   if (of_that_name.size() == 1) return of_that_name.front();
   if (of_that_name.size() > 1) {
-    std::string all;
-    for (const MemberStatus& member : of_that_name) all += (all.empty() ? "" : ", ") + in_words(member);
+    const std::string all = join(of_that_name, ", ", in_words);
     return failure(std::errc::invalid_argument,
                    "several members are called " + word + ": " + all + ". Name one by its id");
   }
@@ -50,7 +50,7 @@ std::string question_before_removal(const std::vector<MemberStatus>& members, co
   for (const MemberStatus& member : members) {
     if (member.id == chosen.id) continue;
     if (member.vote) ++voters;
-    if (!member.reachable) silent += (silent.empty() ? "" : ", ") + in_words(member);
+    if (!member.reachable) add_to_list(silent, in_words(member));
   }
   std::string text = "Member " + in_words(chosen) + (chosen.reachable ? " answers" : " does not answer");
   if (chosen.reachable && !silent.empty()) text += ", while others do not: " + silent;

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "base/base64.hpp"
+#include "base/join.hpp"
 #include "base/printable.hpp"
 #include "base/size_text.hpp"
 #include "ctl/commands.hpp"
@@ -262,7 +263,7 @@ class Import {
     if (locked_.empty()) return;
     std::string names;
     for (const std::string& key : std::span(locked_).first(std::min(locked_.size(), locked_keys_shown_max)))
-      names += (names.empty() ? "" : ", ") + printable(key);
+      add_to_list(names, printable(key));
     if (locked_.size() > locked_keys_shown_max) names += " and more";
     std::fprintf(stderr, "bellwetherctl: %s locked and left as %s: %s\n",
                  (counted(locked_.size()) + (locked_.size() == 1 ? " is" : " are")).c_str(),

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "base/join.hpp"
 #include "base/printable.hpp"
 #include "ctl/commands.hpp"
 #include "ctl/http_calls.hpp"
@@ -21,7 +22,7 @@ std::string text_in(const Json& service, const char* name) {
 TableRow row_of(const Json& service) {
   std::string problems;
   for (const Json& problem : service.at("problems"))
-    problems += (problems.empty() ? "" : "; ") + printable(problem.get<std::string>());
+    add_to_list(problems, printable(problem.get<std::string>()), "; ");
   return {text_in(service, "name"), text_in(service, "id"), text_in(service, "address"),
           text_in(service, "health"), problems};
 }

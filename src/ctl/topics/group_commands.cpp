@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
+#include "base/join.hpp"
 #include "base/printable.hpp"
 #include "client/offset_commits.hpp"
 #include "ctl/cluster/problems_view.hpp"
@@ -50,7 +51,7 @@ std::string consumers_table(const Json& group) {
   for (const Json& consumer : group.value("consumers", Json::array())) {
     std::string owned;
     for (const Json& topic : consumer.at("assigned"))
-      owned += (owned.empty() ? "" : ", ") + cell(topic, "topic") + " " + cell(topic, "partitions");
+      add_to_list(owned, cell(topic, "topic") + " " + cell(topic, "partitions"));
     // Only the leader knows when a consumer sent its last heartbeat.
     const std::string expiry = number_at(consumer, "expires_in_ms")
                                    ? "in " + duration_cell(consumer, "expires_in_ms")

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "base/join.hpp"
 #include "base/printable.hpp"
 #include "ctl/cluster/member_status.hpp"
 #include "ctl/cluster/problems_view.hpp"
@@ -197,7 +198,7 @@ std::string groups_of(const Json& topic, const Json& groups) {
   for (const Json& group : groups) {
     for (const Json& read : group.at("logs")) {
       if (read.at("log") != topic.at("name") || ++count > named_max) continue;
-      text += (text.empty() ? "" : ", ") + cell(group, "name") + " " + cell(read, "behind");
+      add_to_list(text, cell(group, "name") + " " + cell(read, "behind"));
     }
   }
   if (count > named_max) text += " and " + std::to_string(count - named_max) + " more";

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "base/join.hpp"
 #include "base/printable.hpp"
 
 namespace bellwether::node {
@@ -48,9 +49,7 @@ std::string RecentContacts::addresses(Clock::time_point now) const {
   for (const auto& [contact, until] : contacts_) {
     if (now < until) recent.insert(printable(contact.address));
   }
-  std::string text;
-  for (const std::string& address : recent) text += (text.empty() ? "" : ", ") + address;
-  return text;
+  return join(recent);
 }
 
 }  // namespace bellwether::node

@@ -4,6 +4,7 @@
 #include <fstream>
 #include <system_error>
 
+#include "base/join.hpp"
 #include "settings/shell_word.hpp"
 #include "settings/state_folder.hpp"
 
@@ -67,7 +68,7 @@ std::vector<fs::path> DataPlaces::besides(const fs::path& directory) const {
 std::string data_elsewhere(const std::vector<fs::path>& places) {
   if (places.empty()) return {};
   std::string listed;
-  for (const fs::path& place : places) listed += (listed.empty() ? "" : ", and in ") + place.string();
+  for (const fs::path& place : places) add_to_list(listed, place.string(), ", and in ");
   return "there is data of a node on this port in " + listed +
          ", which is not used: without --data-dir a node keeps its data in the folder in which it is "
          "started. To go on with "

@@ -7,6 +7,7 @@
 
 #include "access/login_name.hpp"
 #include "base/hex.hpp"
+#include "base/join.hpp"
 #include "base/wall_clock.hpp"
 #include "node/report/log.hpp"
 
@@ -21,7 +22,7 @@ std::string listed(const std::set<std::string>& names) {
   const std::size_t shown = std::min(names.size(), names_max);
   for (auto name = names.begin(); name != std::next(names.begin(), static_cast<std::ptrdiff_t>(shown));
        ++name)
-    text += (text.empty() ? "" : ", ") + *name;
+    add_to_list(text, *name);
   return names.size() == shown ? text : text + " and " + std::to_string(names.size() - shown) + " more";
 }
 

@@ -8,6 +8,8 @@
 #include <optional>
 #include <utility>
 
+#include "base/join.hpp"
+
 namespace bellwether::producer::files {
 namespace {
 
@@ -52,7 +54,7 @@ std::string unescaped(std::string_view text) {
 std::string words(std::initializer_list<std::pair<std::string_view, std::uint64_t>> values) {
   std::string text;
   for (const auto& [name, value] : values) {
-    text += (text.empty() ? "" : " ") + std::string(name) + " " + std::to_string(value);
+    add_to_list(text, std::string(name) + " " + std::to_string(value), " ");
   }
   return text;
 }

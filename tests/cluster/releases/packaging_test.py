@@ -47,6 +47,10 @@ class Described(unittest.TestCase):
     def tearDownClass(cls):
         cls.folder.cleanup()
 
+    def test_a_choice_with_a_comma_stays_one_choice(self):
+        page = (self.out / "man" / "bellwetherctl.1").read_text()
+        self.assertIn("one of delete | compact | compact,delete | delete,compact", page)
+
     def test_manual_pages_have_every_flag(self):
         for name in NAMES:
             page = (self.out / "man" / f"{name}.1").read_text().replace("\\-", "-")

@@ -2,6 +2,7 @@
 
 #include <set>
 
+#include "base/join.hpp"
 #include "base/printable.hpp"
 #include "protocol/topic_configs.hpp"
 
@@ -20,7 +21,7 @@ std::string edit_list(std::string_view list, std::string_view operand, bool appe
   if (!appends) left_out.insert(named.begin(), named.end());
   std::string edited;
   for (const std::string_view item : items) {
-    if (left_out.insert(item).second) edited.append(edited.empty() ? "" : ",").append(item);
+    if (left_out.insert(item).second) add_to_list(edited, item, ",");
   }
   return edited;
 }
