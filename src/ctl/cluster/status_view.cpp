@@ -97,9 +97,17 @@ std::string advice(const StatusAnswer& status, const Viewer& viewer) {
   return text;
 }
 
-std::string under_way(const StatusAnswer& status, const Viewer& viewer) {
+// A member words a notice about itself as it words the problem, except that the problem names the member.
+bool repeats_a_problem(std::string_view notice, std::string_view problems) {
+  constexpr std::string_view subject = "this node ";
+  return notice.starts_with(subject) &&
+         problems.find(notice.substr(subject.size())) != std::string_view::npos;
+}
+
+std::string under_way(const StatusAnswer& status, const Viewer& viewer, std::string_view problems) {
   std::string text;
   for (const std::string& change : status.changes) {
+    if (repeats_a_problem(change, problems)) continue;
     const bool names_viewer = !viewer.name.empty() && change.find(viewer.name) != std::string::npos;
     text +=
         "\nwarning: " + change +
@@ -228,8 +236,8 @@ std::string show_status(const StatusAnswer& status, const Viewer& viewer, const 
   text += (topics.empty() ? readable(status) : topics) + "; commit index " + std::to_string(status.decided) +
           (status.level == 0 ? "" : "; level " + std::to_string(status.level)) + "\n\n";
   return text + show_members(status.members, viewer.has_colour) + round_trips(status) + disk_lines(status) +
-         bucket_lines(status) + logins_line(status) + under_way(status, viewer) + refused_clients(status) +
-         (problems ? "" : warning_lines(status, viewer) + advice(status, viewer));
+         bucket_lines(status) + logins_line(status) + under_way(status, viewer, problems.value_or("")) +
+         refused_clients(status) + (problems ? "" : warning_lines(status, viewer) + advice(status, viewer));
 }
 
 }  // namespace bellwether::ctl

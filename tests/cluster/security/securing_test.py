@@ -1,5 +1,6 @@
 """A running cluster is closed to strangers, opened again, and gets a new secret, while programs write and nodes die."""
 import os
+import re
 import shutil
 from unittest import mock
 
@@ -41,6 +42,8 @@ class Securing(ClusterTest):
         between = *closed, "--allow-open"
         self.under_load("closing", lambda: self.restart_each(*between))
         self.assertIn("this came from 127.0.0.1", self.changes(self.nodes[0]))
+        status = self.cluster.ctl("status", at=self.nodes[0]).stdout.decode()
+        self.assertEqual(1, len(re.findall(r"(this node|member 1) also serves clients without TLS", status)), status)
         with mock.patch.dict(os.environ, {packets.TOKEN_VARIABLE: self.access.token("test", "all")}):
             self.under_load("closed", lambda: self.restart_each(*closed))
             self.assertEqual("", self.changes(self.nodes[0]))
