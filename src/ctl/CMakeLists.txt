@@ -2,11 +2,14 @@
 add_library(ctl_decisions STATIC jobs/plan.cpp jobs/record.cpp cluster/member_choice.cpp cluster/diagnosis.cpp
   access/connection_drain.cpp access/jwt_view.cpp)
 target_link_libraries(ctl_decisions PUBLIC settings nlohmann_json::nlohmann_json)
+# bellwether-bench uses a saved login, too.
+add_library(ctl_login STATIC defaults.cpp access/login_relay.cpp access/login_renewal.cpp access/private_file.cpp access/saved_login.cpp)
+target_link_libraries(ctl_login PRIVATE ctl_decisions storage transport PUBLIC settings)
 add_executable(bellwetherctl
-  command_hint.cpp commands.cpp common_flags.cpp confirmation.cpp defaults.cpp http_calls.cpp input.cpp main.cpp options.cpp output.cpp
+  command_hint.cpp commands.cpp common_flags.cpp confirmation.cpp http_calls.cpp input.cpp main.cpp options.cpp output.cpp
   progress_line.cpp table.cpp terminal.cpp
   access/access_commands.cpp access/access_options.cpp access/proxy_command.cpp access/revoke_command.cpp access/secret_command.cpp
-  access/login_command.cpp access/login_relay.cpp access/login_renewal.cpp access/saved_login.cpp access/seen_names.cpp
+  access/login_command.cpp access/seen_names.cpp
   access/tokens_command.cpp access/user_of_connection.cpp
   backup/backup_command.cpp backup/backup_options.cpp backup/backup_source.cpp backup/backup_view.cpp backup/new_cluster.cpp backup/restore_command.cpp
   backup/verify_bucket_command.cpp
@@ -23,7 +26,8 @@ add_executable(bellwetherctl
   topics/queue_restore.cpp topics/queue_view.cpp
   topics/message_line.cpp topics/tail_command.cpp topics/topic_commands.cpp topics/topic_export.cpp topics/topic_file.cpp
   topics/topic_import.cpp topics/topic_options.cpp topics/topic_restore.cpp topics/topic_writer.cpp topics/transactions_command.cpp)
-target_link_libraries(bellwetherctl PRIVATE ctl_decisions bucket backup client json_input records settings storage version nlohmann_json::nlohmann_json)
+target_link_libraries(bellwetherctl PRIVATE ctl_decisions ctl_login bucket backup client json_input records settings storage version nlohmann_json::nlohmann_json)
 bellwether_runs_once(ctl_decisions)
+bellwether_runs_once(ctl_login)
 bellwether_runs_once(bellwetherctl)
 install(TARGETS bellwetherctl RUNTIME)

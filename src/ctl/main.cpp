@@ -19,7 +19,9 @@ int main(int argc, char** argv) try {
   const ParsedOptions parsed = parse_options(argc, argv);
   if (parsed.exit_status) return *parsed.exit_status;
   std::signal(SIGPIPE, SIG_IGN);
-  const auto login = use_saved_login(parsed.options);
+  const bool may_log_in = parsed.options.talks_to_cluster && parsed.options.command != Command::wait;
+  const auto login =
+      may_log_in ? use_saved_login(parsed.options.members, parsed.options.timeout, warn) : nullptr;
   if (!login) return not_done(login.error().what);
   const int status = run(parsed.options);
   if (status == 1 && parsed.options.asks_usual_member) {

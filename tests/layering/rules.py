@@ -77,12 +77,13 @@ MAY_INCLUDE["server"] = {"agent", "node", *INSIDE_NODE, *FRONT_ENDS}
 STORAGE_RANKS = {"files": -3, "format": -2, "archive": -1, "cleaner": 1}
 
 # Where a file sees more than its layer may: the codec's writer of JSON and its check of UTF-8, the check that keeps simulated
-# clusters apart, and files in memory.
+# clusters apart, files in memory, and the saved login.
 EXTRA = {("src/api/consul/*", "protocol/json_writer.hpp"), ("src/api/http/*", "protocol/json_writer.hpp"),
          ("src/api/problems/*", "protocol/json_writer.hpp"),
          ("src/tracing/otlp.cpp", "protocol/json_writer.hpp"), ("src/api/consul/key_line.cpp", "protocol/json_text.hpp"),
          ("src/settings/config_file.cpp", "protocol/json_text.hpp"), ("tools/simulate/*", "node/links/hello_check.hpp"),
-         ("tools/simulate/world/*", "memory_folder.hpp"), ("tools/micro_bench/log_cases.cpp", "memory_folder.hpp")}
+         ("tools/simulate/world/*", "memory_folder.hpp"), ("tools/micro_bench/log_cases.cpp", "memory_folder.hpp"),
+         ("tools/bench/main.cpp", "ctl/access/login_renewal.hpp")}
 
 # The core is a pure function of its inputs: no I/O, no thread, no clock, no random source of its own.
 CORE = {"protocol", "election", "state", "replication", "compaction"}

@@ -6,7 +6,7 @@ add_library(bench STATIC
 target_include_directories(bench PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
 target_link_libraries(bench PUBLIC client PRIVATE records settings version nlohmann_json::nlohmann_json)
 add_executable(bellwether-bench main.cpp)
-target_link_libraries(bellwether-bench PRIVATE bench)
+target_link_libraries(bellwether-bench PRIVATE bench ctl_login)
 install(TARGETS bellwether-bench RUNTIME)
 
 # The load on the peers of --vs, only where somebody asks for this target: needs Debian's golang-go and golang-etcd-server-dev.

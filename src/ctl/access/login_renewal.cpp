@@ -8,7 +8,6 @@
 
 #include "base/wall_clock.hpp"
 #include "ctl/access/login_relay.hpp"
-#include "ctl/commands.hpp"
 #include "settings/credentials.hpp"
 
 namespace bellwether::ctl {
@@ -49,8 +48,8 @@ std::string why_not_renewed(const SavedLogin& login, const Error& error) {
 
 class LoginRenewal {
  public:
-  LoginRenewal(SavedLogin login, std::chrono::milliseconds timeout)
-      : login_(std::move(login)), timeout_(timeout), credentials_(login_.credentials()) {}
+  LoginRenewal(SavedLogin login, std::chrono::milliseconds timeout, Warn warn)
+      : login_(std::move(login)), timeout_(timeout), warn_(warn), credentials_(login_.credentials()) {}
 
   // Waits for the provider only if the present JWT has expired.
   std::shared_ptr<const transport::Credentials> current() {
@@ -91,12 +90,13 @@ class LoginRenewal {
         std::chrono::steady_clock::now() +
         (next.error().code == std::errc::permission_denied ? refusal_retried_after : refresh_retried_after);
     if (std::exchange(last_failure_, next.error().what) != next.error().what)
-      warn(why_not_renewed(login_, next.error()));
+      warn_(why_not_renewed(login_, next.error()));
   }
 
   std::mutex mutex_;
   SavedLogin login_;
   const std::chrono::milliseconds timeout_;
+  const Warn warn_;
   std::shared_ptr<const transport::Credentials> credentials_;
   std::future<Result<SavedLogin>> refresh_;
   std::chrono::steady_clock::time_point retry_at_;
@@ -105,20 +105,21 @@ class LoginRenewal {
 
 }  // namespace
 
-Result<std::shared_ptr<void>> use_saved_login(const Options& options) {
-  if (!options.talks_to_cluster || options.command == Command::wait || settings::has_login()) return nullptr;
-  std::vector<SavedLogin> logins = logins_for(options.members);
+Result<std::shared_ptr<void>> use_saved_login(const std::vector<std::string>& members,
+                                              std::chrono::milliseconds timeout, Warn warn) {
+  if (settings::has_login()) return nullptr;
+  std::vector<SavedLogin> logins = logins_for(members);
   if (logins.empty()) return nullptr;
   SavedLogin& login = logins.front();
   // Some providers date `iat` back, so the JWT may expire somewhat earlier than it seems.
   if (const std::uint64_t now_ms = wall_clock_ms();
       login.has_expired(now_ms + login.lifetime_ms / 4) || now_ms < login.received_ms) {
-    auto next = refreshed(login, options.timeout);
+    auto next = refreshed(login, timeout);
     if (!next && login.has_expired(wall_clock_ms()))
       return failure(next.error().code, why_not_renewed(login, next.error()));
     if (next) login = *std::move(next);
   }
-  const auto renewal = std::make_shared<LoginRenewal>(login, options.timeout);
+  const auto renewal = std::make_shared<LoginRenewal>(login, timeout, warn);
   transport::Credentials::use(login.credentials(), [renewal] { return renewal->current(); });
   return std::shared_ptr<void>(nullptr, [renewal](void*) { renewal->finish(); });
 }

@@ -11,6 +11,7 @@
 #include <thread>
 
 #include "base/printable.hpp"
+#include "ctl/access/private_file.hpp"
 #include "ctl/defaults.hpp"
 #include "settings/credentials.hpp"
 #include "settings/login_files.hpp"
@@ -116,24 +117,17 @@ Result<std::shared_ptr<void>> lock_logins() {
   return held;
 }
 
-// mkostemp() creates a file that only its owner can read.
 Result<void> save_login(const SavedLogin& login) {
   nlohmann::json object = login;
   object["version"] = login_file_version;
   const std::string text = object.dump(2, ' ', false, nlohmann::json::error_handler_t::replace) + "\n";
-  std::string staged = login.file.string() + ".XXXXXX";
-  const int file = ::mkostemp(staged.data(), O_CLOEXEC);
-  if (file < 0) return unwritable(login.file);
-  // A short write sets no error code.
-  errno = ENOSPC;
-  Result<void> saved;
-  if (::write(file, text.data(), text.size()) != std::ssize(text) || ::fsync(file) != 0 ||
-      ::rename(staged.c_str(), login.file.c_str()) != 0) {
-    saved = unwritable(login.file);
-    ::unlink(staged.c_str());
-  }
-  ::close(file);
-  return saved;
+  // The caller holds the lock of the logins, so only an interrupted command can have left this file.
+  ::unlink(staging_path(login.file).c_str());
+  return replace_private_file(login.file, text).map_error([](Error error) {
+    // To the callers, permission_denied would mean that the provider has refused the login.
+    error.code = std::make_error_code(std::errc::io_error);
+    return error;
+  });
 }
 
 }  // namespace bellwether::ctl

@@ -45,6 +45,7 @@ std::string hint_at_login();
 Result<std::filesystem::path> make_logins_folder();
 // A process holds this lock while it changes a login, because a provider may accept each refresh token only once.
 Result<std::shared_ptr<void>> lock_logins();
+// The caller must hold that lock.
 Result<void> save_login(const SavedLogin& login);
 
 }  // namespace bellwether::ctl

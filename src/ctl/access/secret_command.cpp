@@ -1,10 +1,5 @@
 // The secret file: makes it, puts a new secret in front of the old one, and drops the old one at the end (docs/internals/security.md, SC21).
-#include <fcntl.h>
-#include <sys/stat.h>
-#include <unistd.h>
-
 #include <algorithm>
-#include <cerrno>
 #include <cstdio>
 #include <filesystem>
 #include <fstream>
@@ -15,6 +10,7 @@
 
 #include "access/login_name.hpp"
 #include "access/secret.hpp"
+#include "ctl/access/private_file.hpp"
 #include "ctl/access/seen_names.hpp"
 #include "ctl/cluster/member_status.hpp"
 #include "ctl/cluster/reachable_members.hpp"
@@ -27,42 +23,6 @@
 
 namespace bellwether::ctl {
 namespace {
-
-std::error_code last_error() { return {errno, std::generic_category()}; }
-
-// A file of that name that is there stays as it is. With `like` the new one has that owner and mode.
-std::error_code write_new_file(const std::string& path, std::string_view text, const struct stat* like) {
-  const int file = ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, S_IRUSR | S_IWUSR);
-  if (file < 0) return last_error();
-  const bool has_owner = like == nullptr || (::fchown(file, like->st_uid, like->st_gid) == 0 &&
-                                             ::fchmod(file, like->st_mode & ALLPERMS) == 0);
-  const bool is_written = has_owner &&
-                          ::write(file, text.data(), text.size()) == static_cast<ssize_t>(text.size()) &&
-                          ::fsync(file) == 0;
-  const std::error_code error = is_written ? std::error_code() : last_error();
-  ::close(file);
-  if (error) ::unlink(path.c_str());
-  return error;
-}
-
-// Whole or not at all, also if the machine fails meanwhile. The owner and the mode stay: root may run this, and a node could not
-// read the file otherwise. Returns what went wrong, or an empty text.
-std::string replace_file(const std::string& named, std::string_view text) {
-  std::error_code error;
-  const std::string path = std::filesystem::canonical(named, error);  // a link stays one
-  struct stat before {};
-  if (!error && ::stat(path.c_str(), &before) != 0) error = last_error();
-  if (error) return named + " cannot be replaced: " + error.message();
-  const std::string staged = path + ".new";
-  error = write_new_file(staged, text, &before);
-  if (error == std::errc::file_exists)
-    return staged + " is left over from an interrupted command: remove it, and run this again";
-  if (error) return staged + " cannot be written: " + error.message();
-  std::filesystem::rename(staged, path, error);
-  if (!error) return {};
-  ::unlink(staged.c_str());
-  return path + " cannot be replaced: " + error.message();
-}
 
 // ---- what stands in the file, which was read as a keyring before
 
@@ -95,12 +55,12 @@ std::string with_newest_only(std::string_view text) {
 // ---- the three ways
 
 int make(const std::string& path) {
-  const std::error_code error = write_new_file(path, line_of(access::new_secret()) + "\n", nullptr);
-  if (error == std::errc::file_exists)
+  const auto created = create_private_file(path, line_of(access::new_secret()) + "\n");
+  if (!created && created.error().code == std::errc::file_exists)
     return not_done(path +
                     " already exists, and a cluster may use it: name another file, or remove it first. "
                     "--next puts a new secret in front of the one that it has");
-  if (error) return not_done(path + " cannot be written: " + error.message());
+  if (!created) return not_done(created.error().what);
   return print(
       path + " holds a new secret. Copy it to each machine, and give it to each node for one of two uses:\n" +
       "  to secure the cluster:  --secret " + path + "\n  to encrypt its backup:  --bucket-key " + path +
@@ -108,8 +68,8 @@ int make(const std::string& path) {
 }
 
 int add_next(const std::string& path) {
-  const std::string error = replace_file(path, line_of(access::new_secret()) + "\n" + text_of(path));
-  if (!error.empty()) return not_done(error);
+  const auto replaced = replace_private_file(path, line_of(access::new_secret()) + "\n" + text_of(path));
+  if (!replaced) return not_done(replaced.error().what);
   return print(
       path +
       " begins with a new secret, and the old one works as well.\n"
@@ -161,7 +121,8 @@ int drop_old(const Options& options, const access::Keyring& keyring) {
   if (shown != 0) return shown;
   const std::string why = why_unconfirmed(options, all_of_them, "the number of members, if all are yours");
   if (!why.empty()) return not_done(why);
-  if (const std::string error = replace_file(path, text); !error.empty()) return not_done(error);
+  if (const auto replaced = replace_private_file(path, text); !replaced)
+    return not_done(replaced.error().what);
   return print(path +
                " has only the newest secret now. Copy it to each machine: within ten seconds the node there "
                "closes the connections that use the old one\n");

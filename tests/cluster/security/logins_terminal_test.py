@@ -71,6 +71,16 @@ class TerminalLogins(LoginsTest):
         self.person("get", "a", status=1)
         self.assertIn("no login is saved", self.person("logout", status=1))
 
+    def test_serve_the_load_generator_and_outlast_an_interrupted_save(self) -> None:
+        self.start()
+        self.log_in()
+        self.age_login()
+        [file] = self.saved.glob("*.json")
+        file.with_suffix(".json.new").write_text("{")
+        result = json.loads(self.person("bench", "--duration", "0.2", "--warm-up", "0", "--json"))
+        self.assertGreater(result["acknowledged"], 0)
+        self.assertEqual((2, []), (self.issued, list(self.saved.glob("*.new"))))
+
     def test_are_refreshed_once_for_many_commands_and_by_any_member(self) -> None:
         self.start(3)
         self.log_in()
