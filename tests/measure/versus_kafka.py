@@ -164,6 +164,9 @@ class Clients:
         perf = self.options.profile and processes.start(
             ["perf", "record", "-qg", "-F999", "-o", self.options.profile / f"{self.topic}-{next(self.numbers)}.perf",
              "-p", ",".join(map(str, system.pids_by_port.values()))])
+        if perf:
+            # perf does not say when it has attached, and the shortest rows would be over by then.
+            time.sleep(1)
         cpu_s, read_bytes, disk_bytes = system.cpu_s(), system.total("io", "rchar"), system.total("io", "read_bytes")
         figures = work()
         time.sleep(0.1)  # the slowest follower's work counts, too
