@@ -12,7 +12,7 @@ function(bellwether_test_code target)
     target_link_libraries(test_headers PRIVATE bellwether_compile_options bellwether_expected GTest::gmock)
     target_compile_options(test_headers PRIVATE -O0 -fpch-preprocess)
     target_precompile_headers(test_headers PRIVATE <gmock/gmock.h> <gtest/gtest.h> <chrono> <deque> <filesystem> <future>
-      <random> <span> ${PROJECT_SOURCE_DIR}/src/base/expected.hpp)
+      <random> <span> <base/expected.hpp>)
   endif()
   target_precompile_headers(${target} REUSE_FROM test_headers)
   target_compile_options(${target} PRIVATE -fpch-preprocess)  # for ccache

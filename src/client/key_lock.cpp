@@ -209,7 +209,7 @@ asio::awaitable<Result<void>> KeyLock::release() {
 
 asio::awaitable<Result<void>> KeyLock::remove() {
   const Result<bool> is_held = co_await read();
-  if (is_held && *is_held) co_await ask("DELETE", path_ + "?cas=" + std::to_string(entry_.modified));
+  if (is_held && *is_held) (void)co_await ask("DELETE", path_ + "?cas=" + std::to_string(entry_.modified));
   co_return co_await end_session();
 }
 

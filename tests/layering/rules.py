@@ -172,6 +172,8 @@ def own_include(path, layer, include, files):
 
 def library_include(path, layer, include):
     layer = "node" if layer in INSIDE_NODE else layer
+    if include == "tl/expected.hpp" and path != "src/base/expected.hpp":
+        return f"{path}: include \"base/expected.hpp\", which makes a dropped result a warning"
     if layer in CORE and BANNED_IN_CORE.search(include):
         return f"{path}: the core must not include <{include}>"
     if path.endswith(".hpp") and NEVER_IN_HEADER.search(include) and not fnmatch.fnmatch(path, f"src/{CODEC_PRIVATE}"):

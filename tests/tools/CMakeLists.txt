@@ -7,3 +7,7 @@ if(CMAKE_GENERATOR STREQUAL Ninja)
   set_tests_properties(tools.selection PROPERTIES LABELS lint
     ENVIRONMENT "BELLWETHER_BUILD=${PROJECT_BINARY_DIR};PYTHONPATH=${PROJECT_SOURCE_DIR}/tools:${PROJECT_SOURCE_DIR}/tests/cluster")
 endif()
+file(CONFIGURE OUTPUT dropped_result.cpp CONTENT "#include <base/result.hpp>\nbellwether::Result<void> save();\nvoid drop() { save(); }\n")
+add_test(NAME tools.dropped_result COMMAND ${CMAKE_CXX_COMPILER} -std=c++20 -fsyntax-only -I${PROJECT_SOURCE_DIR}/src
+  -I$<TARGET_PROPERTY:bellwether_expected,INTERFACE_INCLUDE_DIRECTORIES> dropped_result.cpp)
+set_tests_properties(tools.dropped_result PROPERTIES PASS_REGULAR_EXPRESSION "nodiscard")
