@@ -104,7 +104,7 @@ asio::awaitable<std::string> Candidacy::keep(Leadership& leadership, client::Can
 asio::awaitable<void> Candidacy::give_up() {
   cancellation_ = client::Cancellation();
   allow(std::min<milliseconds>(runtime_.patience(), release_timeout));
-  co_await lock_.release();
+  (void)co_await lock_.release();
 }
 
 }  // namespace bellwether::library

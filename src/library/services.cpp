@@ -127,13 +127,13 @@ class Announcer {
                  std::min<std::chrono::milliseconds>(runtime_.patience(), library::release_timeout)};
     const client::HttpCall removal = call_about("service/deregister/", "?force");
     const client::HttpCall look{.target = query_for_service(service_)};
-    co_await runtime_.http().call(removal, terms);
+    (void)co_await runtime_.http().call(removal, terms);
     const client::HttpClient::Outcome left = co_await runtime_.http().call(look, terms);
     if (!left || !is_listed_in(*left)) co_return;
     const std::vector<std::string> members = runtime_.members().candidates();
     for (const std::string& member : members) {
       terms.only_at = member;
-      co_await runtime_.http().call(removal, terms);
+      (void)co_await runtime_.http().call(removal, terms);
     }
   }
 

@@ -184,7 +184,7 @@ asio::awaitable<void> follow_members(std::shared_ptr<client::HttpClient> http) {
   const client::HttpCall call{.target = "/v1/status/leader"};
   while (true) {
     client::HttpTerms terms;
-    co_await http->call(call, std::move(terms));
+    (void)co_await http->call(call, std::move(terms));
     co_await client::pause_for(members_asked_every, never);
   }
 }

@@ -27,7 +27,7 @@ std::string kinship(Relation relation, const std::vector<std::string>& former,
 }
 
 asio::awaitable<void> say_hello(std::string address, Packet hello) {
-  co_await client::ask_once(std::move(address), std::move(hello), answers_within);
+  (void)co_await client::ask_once(std::move(address), std::move(hello), answers_within);
 }
 
 }  // namespace
