@@ -146,11 +146,16 @@ KeyRange range_of_node(NodeId node) {
 
 std::vector<NodeId> nodes_in(const state::Store& store, const KeyRange& range) {
   std::vector<NodeId> nodes;
+  std::set<NodeId> others;
   store.keys().visit_present(range, [&](const KeyRecordPtr& record) {
     const NodeId node = member_in(parts_of(record->key)[2]);
     if (nodes.empty() || nodes.back() != node) nodes.push_back(node);
+    if (record->flags == 0) return true;
+    if (const auto service = read_service(record->value))
+      others.insert(service->also_at.begin(), service->also_at.end());
     return true;
   });
+  nodes.insert(nodes.end(), others.begin(), others.end());
   return nodes;
 }
 

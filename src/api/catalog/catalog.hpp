@@ -98,7 +98,7 @@ KeyRange range_of_all();
 KeyRange range_of_members();
 // Returns the part of that range that belongs to one member or external node.
 KeyRange range_of_node(NodeId node);
-// Returns the nodes that have instances in the range of one name. The instances are not decoded.
+// Returns the nodes on which the instances in the range of one name depend. Only instances with an origin are decoded.
 std::vector<NodeId> nodes_in(const state::Store& store, const KeyRange& range);
 // Returns the ranges of the name in all its spellings with capital and small letters, up to `spellings_max` beside the asked one.
 constexpr std::size_t spellings_max = 16;

@@ -1,6 +1,7 @@
 #include "api/catalog/origin.hpp"
 
 #include <algorithm>
+#include <set>
 #include <span>
 #include <string>
 
@@ -65,6 +66,18 @@ bool replaces(const Instance& next, const Instance& known, const Members& member
     return false;
   return members.is_absent(known.member) ||
          (next.origin != Origin::none && comes_from(known, next.origin, members));
+}
+
+void inherit_members(Instance& next, const Instance& known, const Members& members) {
+  if (known.service.address != next.service.address || known.service.port != next.service.port) return;
+  // The program may repeat its registration from the member's own machine, where it has no origin.
+  if (next.origin == Origin::none && !known.service.also_at.empty()) next.origin = known.origin;
+  if (next.origin == Origin::none) return;
+  std::set<NodeId> all(next.service.also_at.begin(), next.service.also_at.end());
+  all.insert(known.service.also_at.begin(), known.service.also_at.end());
+  all.insert(known.member);
+  std::erase_if(all, [&](NodeId member) { return member == next.member || !members.hosts.contains(member); });
+  next.service.also_at.assign(all.begin(), all.end());
 }
 
 }  // namespace bellwether::catalog

@@ -19,5 +19,7 @@ Origin origin_of(const Service& service, std::string_view client, const Members&
 
 // Returns true if `next`, which this member is about to register, replaces `known`, which has the same id.
 bool replaces(const Instance& next, const Instance& known, const Members& members);
+// Records in `next` which other members have received the registration of `known`, which it replaces.
+void inherit_members(Instance& next, const Instance& known, const Members& members);
 
 }  // namespace bellwether::catalog

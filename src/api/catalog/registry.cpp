@@ -101,8 +101,13 @@ Registry::Planned plan_to_add(const state::Store& store, std::vector<Instance> w
   next.member = members.self;
   next.service = service;
   next.origin = origin;
+  std::vector<Instance> superseded;
   for (Instance& known : with_same_id) {
-    if (!replaces(next, known, members)) continue;
+    if (!replaces(next, known, members)) {
+      if (std::ranges::count(known.service.also_at, members.self) > 0) superseded.push_back(std::move(known));
+      continue;
+    }
+    inherit_members(next, known, members);
     for (std::size_t i = 0; i < known.states.size(); ++i)
       next.put_check(known.service.checks[i], known.states[i]);
     change.before.push_back(std::move(known));
@@ -112,44 +117,100 @@ Registry::Planned plan_to_add(const state::Store& store, std::vector<Instance> w
                    "there are " + std::to_string(Registry::services_max) + " services already",
                    "deregister those that are gone");
   const Instance former = next;
-  if (replaces_checks) {
-    next.service.checks.clear();
-    next.states.clear();
+  // A program cannot replace the checks that an agent's files give its service.
+  for (std::size_t i = next.states.size(); replaces_checks && i-- > 0;) {
+    if (next.service.checks[i].source != Source::file) next.remove_check(i);
   }
   if (auto put = put_checks(next, former, store, checks, members.self, change.new_sessions); !put)
     return tl::unexpected(put.error());
   change.after.push_back(std::move(next));
+  // This member has another instance with the id now, so it no longer stands for the one that it has received before.
+  for (Instance& other : superseded) {
+    change.before.push_back(other);
+    std::erase(other.service.also_at, members.self);
+    change.after.push_back(std::move(other));
+  }
   return std::optional(std::move(change));
+}
+
+// Returns the instance without what the files have defined. `former_checks` is null unless they have had this service.
+Instance without_files(Instance instance, const std::vector<std::string>* former_checks) {
+  for (std::size_t i = instance.states.size(); i-- > 0;) {
+    const Check& check = instance.service.checks[i];
+    const bool was_listed = former_checks != nullptr && std::ranges::count(*former_checks, check.id) > 0;
+    if (check.source == Source::file || (check.source == Source::unknown && was_listed))
+      instance.remove_check(i);
+  }
+  const Source source = instance.service.source;
+  if (source == Source::unknown && former_checks != nullptr) instance.service.source = Source::file;
+  return instance;
 }
 
 Registry::Planned plan_to_redefine(std::vector<Instance> found, NodeId self,
                                    const std::vector<Registry::Definition>& wanted,
-                                   Registry::CheckIds former) {
-  if (found.empty() && wanted.empty()) return std::nullopt;
-  std::map<std::string, Instance> by_id;
-  for (const Instance& instance : found) by_id[instance.service.id] = instance;
-  Change change{std::move(found), {}};
+                                   const Registry::CheckIds& former) {
+  std::map<std::string, const Instance*> known;
+  std::map<std::string, Instance> kept;
+  for (const Instance& instance : found) {
+    const auto listed = former.find(instance.service.id);
+    known[instance.service.id] = &instance;
+    kept[instance.service.id] = without_files(instance, listed == former.end() ? nullptr : &listed->second);
+  }
+  Change change;
   for (const auto& [service, checks] : wanted) {
-    const Instance& known = by_id[service.id];
+    const Instance rest = std::move(kept[service.id]);
+    kept.erase(service.id);
+    const bool is_of_program = known.contains(service.id) && rest.service.source != Source::file;
+    const bool adds_to_service = service.name.empty() && !service.id.empty();
+    if (adds_to_service && !is_of_program) continue;
     Instance& next = change.after.emplace_back();
     next.member = self;
-    next.service = service;
+    next.service = adds_to_service ? rest.service : service;
+    next.service.checks.clear();
+    const Instance& before = known.contains(service.id) ? *known.at(service.id) : rest;
     // The empty store lets a check move from one service to another.
-    if (auto put = put_checks(next, known, state::Store(), checks, self, change.new_sessions); !put)
+    if (auto put = put_checks(next, before, state::Store(), checks, self, change.new_sessions); !put)
       return tl::unexpected(put.error());
-    for (std::size_t i = 0; i < known.states.size(); ++i) {
-      const Check& check = known.service.checks[i];
-      if (!next.place_of_check(check.id) && std::ranges::count(former[service.id], check.id) == 0)
-        next.put_check(check, known.states[i]);
+    for (std::size_t i = 0; i < rest.states.size(); ++i) {
+      if (!next.place_of_check(rest.service.checks[i].id))
+        next.put_check(rest.service.checks[i], rest.states[i]);
     }
   }
+  for (auto& [id, rest] : kept) {
+    const bool is_empty_host = id.empty() && rest.states.empty();
+    if (rest.service.source != Source::file && !is_empty_host) change.after.push_back(std::move(rest));
+  }
+  if (found.empty() && change.after.empty()) return std::nullopt;
+  change.before = std::move(found);
   return std::optional(std::move(change));
+}
+
+// If no member can take the instance, it forgets them all, and then shares the fate of its own member (SV6).
+Registry::Planned plan_to_hand_over(const state::Store& store, std::vector<Instance> found,
+                                    const std::set<NodeId>& members) {
+  if (found.empty()) return std::nullopt;
+  Instance next = found.front();
+  std::vector<NodeId>& others = next.service.also_at;
+  std::erase_if(others, [&](NodeId member) {
+    const auto is_taken_there = [&](const Check& check) {
+      return std::ranges::count(places_of_check(store, check.id), member, &Place::member) > 0;
+    };
+    return !members.contains(member) || has_service(store, member, next.service.id) ||
+           std::ranges::any_of(next.service.checks, is_taken_there);
+  });
+  if (!others.empty()) {
+    next.member = others.back();
+    others.pop_back();
+  }
+  return Change{std::move(found), {std::move(next)}};
 }
 
 Registry::Planned plan_to_remove(const state::Store&, std::vector<Instance> found) {
   if (found.empty()) return std::nullopt;
   return Change{std::move(found), {}};
 }
+
+Source source_of_calls(NodeId self) { return self == own_host_id ? Source::program : Source::unknown; }
 
 bool is_unknown_to_older_releases(const Registry::NewCheck& added) {
   return added.check.kind == Check::Kind::grpc || added.check.target.starts_with("https://");
@@ -276,6 +337,8 @@ void Registry::add(Service service, std::vector<NewCheck> checks, bool replaces_
   const bool needs_level_4 = std::ranges::any_of(checks, is_unknown_to_older_releases);
   auto places = [id = service.id](const state::Store& store) { return places_of_service(store, id); };
   Members members = members_of(service_);
+  service.source = source_of_calls(members.self);
+  for (NewCheck& added : checks) added.check.source = service.source;
   const Origin origin = origin_of(service, client, members);
   auto plan = [members = std::move(members), origin, service = std::move(service), checks = std::move(checks),
                replaces_checks](const state::Store& store, std::vector<Instance> found) {
@@ -296,25 +359,37 @@ void Registry::remove(std::string service_id, bool is_forced, std::string_view c
 }
 
 void Registry::redefine(std::vector<Definition> wanted, CheckIds former, Cost size, Done done) {
-  for (const Definition& definition : wanted) former.try_emplace(definition.service.id);
-  auto places = [former, self = self()](const state::Store& store) {
+  for (auto& [service, checks] : wanted) {
+    if (!service.name.empty()) service.source = Source::file;
+    for (NewCheck& defined : checks) defined.check.source = Source::file;
+  }
+  auto places = [](const state::Store& store) {
     std::vector<Place> all;
-    for (const auto& [id, checks] : former) {
-      for (Place& place : places_of_service(store, id)) {
-        if (place.member == self) all.push_back(std::move(place));
-      }
-    }
+    KeyRange rest = range_of_all();
+    take_instances(store, rest, [&](const Instance& instance) {
+      all.push_back(instance.place());
+      return true;
+    });
     return all;
   };
   auto plan = [wanted = std::move(wanted), former = std::move(former), self = self()](
                   const state::Store&, std::vector<Instance> found) {
     return plan_to_redefine(std::move(found), self, wanted, former);
   };
-  change({own_work, std::move(places), std::move(plan), size}, std::move(done));
+  Task task{own_work, std::move(places), std::move(plan), size};
+  task.has_many_places = [](const state::Store& /*store*/) { return true; };
+  change(std::move(task), std::move(done));
 }
 
 void Registry::remove_at(const Place& place, Done done) {
   change({own_work, just(place), plan_to_remove}, std::move(done));
+}
+
+void Registry::hand_over(const Place& place, std::set<NodeId> members, Done done) {
+  auto plan = [members = std::move(members)](const state::Store& store, std::vector<Instance> found) {
+    return plan_to_hand_over(store, std::move(found), members);
+  };
+  change({own_work, just(place), std::move(plan)}, std::move(done));
 }
 
 void Registry::add_check(std::string service_id, NewCheck check, Cost size, const GrantPtr& grant,
@@ -324,6 +399,7 @@ void Registry::add_check(std::string service_id, NewCheck check, Cost size, cons
   const bool is_of_member = service_id.empty();
   Places places =
       is_of_member ? just({{}, self(), {}}) : place_of_service(std::move(service_id), check.check.client);
+  if (check.check.source == Source::unknown) check.check.source = source_of_calls(self());
   std::vector<NewCheck> checks;
   checks.push_back(std::move(check));
   auto plan = [is_of_member, self = self(), checks = std::move(checks)](
@@ -394,7 +470,8 @@ void Registry::remove_external_node(NodeId node, const GrantPtr& grant, Done don
     return next;
   };
   change({grant, places, plan_to_remove}, [this, node, grant, done = std::move(done)](const auto& removed) {
-    removed&&* removed ? remove_external_node(node, grant, done) : done(removed);
+    if (!removed || !*removed) return done(removed);
+    remove_external_node(node, grant, done);
   });
 }
 

@@ -11,6 +11,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -78,10 +79,14 @@ class Registry {
   // instance itself leaves that of another one alone, unless `is_forced` or the same client has registered it (SV9).
   void remove(std::string service_id, bool is_forced, std::string_view client, const service::GrantPtr& grant,
               Done done);
-  // Replaces the services and checks of `former` at this member with `wanted`, in one transaction. A check that stays
-  // keeps its health, and so does one that a client has added. The caller ensures that no two checks have the same id.
+  // Replaces what an agent's files have defined with `wanted`, in one transaction. `former` says what that is where the
+  // source is unknown. A check that stays keeps its health, and so does one that a client has added. A definition without
+  // a name only adds checks: to the host if its id is empty, and else to that service if a program has registered it.
+  // The caller ensures that no two checks have the same id.
   void redefine(std::vector<Definition> wanted, CheckIds former, Cost size, Done done);
   void remove_at(const Place& place, Done done);
+  // Moves the instance of a removed member to one of `members` that has received its registration, too (SV9).
+  void hand_over(const Place& place, std::set<NodeId> members, Done done);
   // Adds a check to a service, or to this member if the id is empty. The check has the caller's address.
   void add_check(std::string service_id, NewCheck check, Cost size, const service::GrantPtr& grant,
                  Done done);

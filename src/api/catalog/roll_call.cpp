@@ -80,6 +80,7 @@ void RollCall::carry_out(const Chores& chores) {
                      " is invalidated: it has no TTL, and its member or host is dead or removed");
     });
   }
+  for (const Place& place : chores.to_hand_over) registry_.hand_over(place, roll_.members, ignore);
   for (const Place& place : chores.to_remove) registry_.remove_at(place, ignore);
 }
 

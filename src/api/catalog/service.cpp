@@ -19,6 +19,7 @@ void visit_check(Archive& archive, AnyCheck& check) {
   archive.additions(check.grpc_uses_tls, check.tls_skips_verify, check.tls_server_name,
                     check.disables_redirects, check.tcp_uses_tls, check.failures_before_warning,
                     check.external_type, check.external_definition);
+  archive.additions(check.source);
 }
 
 template <typename Archive, typename AnyService>
@@ -27,6 +28,7 @@ void visit_service(Archive& archive, AnyService& service) {
           service.tagged_addresses, service.weight_passing, service.weight_warning, service.has_tag_override,
           service.checks);
   archive.additions(service.external_node, service.external_uuid);
+  archive.additions(service.also_at, service.source);
 }
 
 template <typename Archive, typename AnyFinding>
@@ -42,7 +44,11 @@ class Writing {
   }
   template <typename... Fields>
   void additions(const Fields&... fields) {
-    if (((fields == Fields()) && ...)) return;
+    if (((fields == Fields()) && ...)) {
+      ++omitted_additions_;
+      return;
+    }
+    for (; omitted_additions_ > 0; --omitted_additions_) field(std::string());
     Writing inner;
     inner(fields...);
     field(inner.take());
@@ -54,6 +60,8 @@ class Writing {
   void field(bool flag) { out_.put(static_cast<std::uint8_t>(flag)); }
   void field(Health health) { out_.put(static_cast<std::uint8_t>(health)); }
   void field(Check::Kind kind) { out_.put(static_cast<std::uint8_t>(kind)); }
+  void field(Source source) { out_.put(static_cast<std::uint8_t>(source)); }
+  void field(NodeId member) { field(number(member)); }
   void field(const std::string& text) { out_.put_long(text); }
   void field(const std::pair<std::string, std::string>& named) { (*this)(named.first, named.second); }
   void field(const Check& check) {
@@ -68,6 +76,7 @@ class Writing {
   }
 
   FieldWriter out_;
+  int omitted_additions_ = 0;
 };
 
 class Reading {
@@ -81,7 +90,8 @@ class Reading {
   // The copy of the reader yields zeros if there are no additions, and zeros are the defaults.
   template <typename... Fields>
   void additions(Fields&... fields) {
-    Reading inner(FieldReader(in_).take_long_view());
+    if (!additions_) additions_.emplace(in_);
+    Reading inner(additions_->take_long_view());
     inner(fields...);
   }
   bool is_sound() const { return is_sound_ && !in_.has_run_over(); }
@@ -97,6 +107,8 @@ class Reading {
   void field(bool& flag) { flag = in_.take<std::uint8_t>() != 0; }
   void field(Health& health) { choose(health, Health::critical); }
   void field(Check::Kind& kind) { choose(kind, Check::Kind::external); }
+  void field(Source& source) { choose(source, Source::file); }
+  void field(NodeId& member) { member = NodeId{in_.take<std::uint64_t>()}; }
   void field(std::string& text) { text = in_.take_long_view(); }
   void field(std::pair<std::string, std::string>& named) { (*this)(named.first, named.second); }
   void field(Check& check) {
@@ -113,6 +125,7 @@ class Reading {
   }
 
   FieldReader in_;
+  std::optional<FieldReader> additions_;
   bool is_sound_ = true;
 };
 

@@ -4,6 +4,7 @@
 // Format, little-endian: u8 version (1), and the fields in the order of service.cpp. A text is a u32 length and its bytes, a list
 // a u32 count and its items, and a check a text that has the check's fields. A reader passes over what follows the fields that
 // it knows, so that a later release can add some. The additions since level 4 follow as one text, unless all have their defaults.
+// Later additions follow as a second text in the same way, and the first is then present even if it is empty.
 // Errors:  bytes that no release writes are no service.
 // Threads: values.
 #pragma once
@@ -16,11 +17,17 @@
 #include <utility>
 #include <vector>
 
+#include "protocol/ids.hpp"
+
 namespace bellwether::catalog {
 
 enum class Health : std::uint8_t { passing, warning, critical };  // the worst one is the greatest
 
 using NamedTexts = std::vector<std::pair<std::string, std::string>>;
+
+// An agent records who has defined a service or a check, so that a reload removes only what its files have defined
+// (docs/internals/agent.md, AG14). At members, and in the state of an older agent, the source is unknown.
+enum class Source : std::uint8_t { unknown, program, file };
 
 struct Check {
   enum class Kind : std::uint8_t {
@@ -59,6 +66,7 @@ struct Check {
   // An external check shows these two as they were registered. The definition is a JSON object, or empty.
   std::string external_type = {};
   std::string external_definition = {};
+  Source source = Source::unknown;
 
   bool is_run_by_members() const { return kind == Kind::http || kind == Kind::tcp || kind == Kind::grpc; }
   friend bool operator==(const Check&, const Check&) = default;
@@ -79,6 +87,9 @@ struct Service {
   // These two are empty at a member. Only the record of the external node itself has the UUID.
   std::string external_node = {};
   std::string external_uuid = {};
+  // These other members have received the same registration. Each of them keeps the instance available (SV9).
+  std::vector<NodeId> also_at = {};
+  Source source = Source::unknown;
 
   friend bool operator==(const Service&, const Service&) = default;
 };

@@ -20,9 +20,15 @@ bool has_lost_its_address(const Instance& instance, const Roll& roll) {
          !roll.members.contains(instance.member);
 }
 
-bool ends_with_its_member(const Session& session) { return session.ttl_ms == 0 && session.has_health_check; }
+bool has_another_member(const Instance& instance, const Roll& roll) {
+  return !roll.members.contains(instance.member) &&
+         std::ranges::any_of(instance.service.also_at,
+                             [&](NodeId other) { return roll.members.contains(other); });
+}
 
 }  // namespace
+
+bool ends_with_its_node(const Session& session) { return session.ttl_ms == 0 && session.has_health_check; }
 
 bool leads_majority(const StatusAnswer& status) {
   const auto voters = std::ranges::count(status.members, true, &MemberStatus::vote);
@@ -64,17 +70,20 @@ Chores chores_in(const state::Store& store, const Roll& roll) {
     (host.is_alive() ? living_hosts : chores.critical_hosts).insert(host.id);
   });
   store.sessions().visit_sessions([&](const Session& session) {
-    if (!ends_with_its_member(session) || chores.to_end.size() == Chores::of_a_kind_max) return;
+    if (!ends_with_its_node(session) || chores.to_end.size() == Chores::of_a_kind_max) return;
     const bool has_lost_host = is_external(session.node) && !living_hosts.contains(session.node);
     if (has_lost_host || roll.dead.contains(session.node) || roll.removed.contains(session.node))
       chores.to_end.push_back(session.id);
   });
   KeyRange all = range_of_all();
   take_instances(store, all, [&](const Instance& instance) {
-    if (has_lost_its_address(instance, roll) ||
-        (roll.removed.contains(instance.member) && !outlives_its_member(instance)))
+    if (has_another_member(instance, roll)) {
+      chores.to_hand_over.push_back(instance.place());
+    } else if (has_lost_its_address(instance, roll) ||
+               (roll.removed.contains(instance.member) && !outlives_its_member(instance))) {
       chores.to_remove.push_back(instance.place());
-    return chores.to_remove.size() < Chores::of_a_kind_max;
+    }
+    return chores.to_remove.size() + chores.to_hand_over.size() < Chores::of_a_kind_max;
   });
   return chores;
 }

@@ -45,13 +45,18 @@ struct Chores {
   std::vector<NodeId> to_unmark;
   std::vector<SessionId> to_end;
   std::vector<Place> to_remove;
+  std::vector<Place> to_hand_over;
   // This list is complete, and is no chore by itself.
   std::set<NodeId> critical_hosts;
 
   bool is_empty() const {
-    return to_mark_failed.empty() && to_unmark.empty() && to_end.empty() && to_remove.empty();
+    return to_mark_failed.empty() && to_unmark.empty() && to_end.empty() && to_remove.empty() &&
+           to_hand_over.empty();
   }
 };
+
+// Returns true for a session that has no TTL, and depends on the health of its member or host.
+bool ends_with_its_node(const Session& session);
 
 Cost size_of_chores(const state::Store& store);
 Chores chores_in(const state::Store& store, const Roll& roll);

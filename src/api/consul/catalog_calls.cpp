@@ -57,8 +57,10 @@ class CatalogQuestion : public Question {
     constexpr std::uint64_t search_factor = 4;
     Cost cost{.records = 1};
     if (!is_about_one_service()) return cost;
-    for (const KeyRange& range : listed(store))
-      cost.records += search_factor * catalog::size_of(store, range).records;
+    for (const KeyRange& range : listed(store)) {
+      const Cost instances = catalog::size_of(store, range);
+      cost += Cost{.records = search_factor * instances.records, .bytes = instances.bytes};
+    }
     return cost;
   }
   bool lists_members() const override {

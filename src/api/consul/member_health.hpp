@@ -26,8 +26,13 @@ class MemberHealth {
 
  private:
   // A service that has a check of its own does not depend on its member being alive.
-  bool fails_with_member(const catalog::Instance& instance) const;
+  bool fails_with(NodeId member, const catalog::Instance& instance) const;
+  // Returns the health that this member alone would allow the instance.
+  catalog::Health allowed_by(NodeId member, const catalog::Instance& instance) const;
+  // Returns the member whose health counts, which is the healthiest of those that have received the registration (SV9).
+  NodeId deciding_member(const catalog::Instance& instance) const;
 
+  std::vector<NodeId> members_;
   std::vector<NodeId> alive_;
   // The checks that clients have put on the members.
   catalog::NodeRecords checks_;

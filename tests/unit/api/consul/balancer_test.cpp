@@ -1,4 +1,8 @@
 // A program whose requests reach changing members, as behind a load balancer (docs/internals/services.md, SV9).
+#include <random>
+#include <set>
+
+#include "api/catalog/roll_call.hpp"
 #include "fixture.hpp"
 
 namespace bellwether::consul::balancer_test {
@@ -104,6 +108,114 @@ TEST_F(BalancerTest, AMovedInstanceIsFoundBesideThatOfAnotherClient) {
   register_at(3, checked);
   client = "10.0.0.9";
   EXPECT_EQ(put_at(1, "check/pass/service:web-1"), 200);
+}
+
+// Member 1 leads, and is the only voter. Things happen to the members 2 to 5.
+class RedundantRegistrationTest : public BalancerTest {
+ protected:
+  RedundantRegistrationTest() {
+    node.change_status = [this](StatusAnswer& status) {
+      status.role = MemberRole::leader;
+      status.leader = LeaderInfo{NodeId{1}, {}};
+      status.members.resize(1);
+      status.members[0].vote = status.members[0].reachable = true;
+      for (const std::uint64_t id : members) {
+        MemberStatus member = status.members.front();
+        member.id = NodeId{id};
+        member.vote = false;
+        member.reachable = !silent.contains(id);
+        member.unreachable_ms = member.reachable ? 0 : 60'000;
+        status.members.push_back(member);
+      }
+    };
+    let_leader_act();
+  }
+
+  void let_leader_act() {
+    node.self = NodeId{1};
+    for (int i = 0; i < 3; ++i) roll_call->tick(now += std::chrono::seconds(11));
+  }
+  std::size_t offered() { return nlohmann::json::parse(get("/v1/health/service/web?passing").body).size(); }
+  // Clients such as Prometheus judge an instance by the checks in its entry.
+  bool looks_healthy() { return get("/v1/health/service/web").body.find("critical") == std::string::npos; }
+
+  std::set<std::uint64_t> members{2, 3, 4, 5};
+  std::set<std::uint64_t> silent;
+  std::shared_ptr<catalog::RollCall> roll_call = std::make_shared<catalog::RollCall>(node);
+  catalog::RollCall::Clock::time_point now;
+};
+
+// A program that had registered at all members once failed with the last of them.
+TEST_F(RedundantRegistrationTest, OneInstanceIsOfferedAsLongAsAnyMemberThatHasReceivedItIsHealthy) {
+  for (unsigned seed = 0; seed < 30; ++seed) {
+    std::mt19937 random(seed);
+    std::set<std::uint64_t> received;
+    std::set<std::uint64_t> maintained;
+    const auto is_healthy = [&](std::uint64_t id) {
+      return !silent.contains(id) && !maintained.contains(id);
+    };
+    for (int step = 0; step < 40; ++step) {
+      const std::uint64_t id = 2 + random() % 4;
+      const auto action = random() % 12;
+      if (!members.contains(id)) continue;
+      if (action == 0) {
+        members.erase(id);
+        received.erase(id);
+      } else if (action < 4 || silent.contains(id)) {
+        if (silent.erase(id) == 0) silent.insert(id);
+      } else if (action < 7) {
+        if (maintained.erase(id) == 0) maintained.insert(id);
+        put_at(id, maintained.contains(id) ? "maintenance?enable=true" : "maintenance?enable=false");
+      } else {
+        register_at(id, plain);
+        received.insert(id);
+      }
+      let_leader_act();
+      ASSERT_EQ(instances(), received.empty() ? 0U : 1U) << "seed " << seed << ", step " << step;
+      ASSERT_EQ(offered(), std::ranges::any_of(received, is_healthy) ? 1U : 0U)
+          << "seed " << seed << ", step " << step;
+      ASSERT_EQ(looks_healthy(), offered() == instances()) << "seed " << seed << ", step " << step;
+    }
+    members.clear();
+    let_leader_act();
+    members = {2, 3, 4, 5};
+    silent.clear();
+  }
+}
+
+TEST_F(RedundantRegistrationTest, TheFailureOfTheLastHealthyMemberWakesABlockingQuery) {
+  register_at(2, plain);
+  register_at(3, plain);
+  silent = {3};
+  let_leader_act();
+  get("/v1/health/service/web?passing&index=" + header(get("/v1/health/service/web"), "X-Consul-Index"));
+  ASSERT_EQ(answered->status, 0);
+  silent = {2, 3};
+  let_leader_act();
+  EXPECT_EQ(answered->body, "[]");
+}
+
+TEST_F(RedundantRegistrationTest, ACheckedInstanceOutlivesMaintenanceAndMayFailAfterItsMembersRemoval) {
+  register_at(2, checked);
+  register_at(3, checked);
+  put_at(3, "check/pass/service:web-1");
+  put_at(3, "maintenance?enable=true");
+  EXPECT_EQ(offered(), 1U);
+  put_at(3, "check/fail/service:web-1");
+  members.erase(3);
+  let_leader_act();
+  EXPECT_EQ(put_at(2, "check/pass/service:web-1"), 200);
+  EXPECT_EQ(offered(), 1U);
+}
+
+TEST_F(RedundantRegistrationTest, AMemberThatGetsAnotherInstanceWithTheIdNoLongerCounts) {
+  register_at(2, plain);
+  register_at(3, plain);
+  register_at(2, R"("ID":"web-1","Address":"10.0.0.50","Port":81)");
+  silent = {3};
+  let_leader_act();
+  EXPECT_EQ(offered(), 1U);
+  EXPECT_THAT(answered->body, testing::HasSubstr(R"("Port":81)"));
 }
 
 }  // namespace
