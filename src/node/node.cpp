@@ -398,15 +398,15 @@ void Node::on_answers(const std::vector<Inquiry::Finding>& findings) {
 }
 
 // ---- the end
-void Node::depart(Departure::Way way, service::ForwardedWrites& forwarded) {
+void Node::depart(Departure::Way way) {
   if (departure_) return;
   service_.leave();
-  service_.finish_backup([this, way, &forwarded] {
-    if (!removed_) begin_departure(way, forwarded);
+  service_.finish_backup([this, way] {
+    if (!removed_) begin_departure(way);
   });
 }
 
-void Node::begin_departure(Departure::Way way, service::ForwardedWrites& forwarded) {
+void Node::begin_departure(Departure::Way way) {
   other_clusters_.stop();
   // Noted first: this process may end before it hears that the cluster has removed it. A disk that takes no writes would
   // hold up the leave itself.
@@ -420,9 +420,9 @@ void Node::begin_departure(Departure::Way way, service::ForwardedWrites& forward
   };
   // A node with --dev is about to remove its data, so it has no reason to wait for syslog's senders.
   auto drain = [this, announce] { return is_dev_ ? drain_nothing() : events_.drain_syslog(announce); };
-  departure_ =
-      std::make_shared<Departure>(io_, identity_.id, engine_, service_.tails(), forwarded, std::move(drain),
-                                  [this](Departure::Result result) { on_departed(result); });
+  departure_ = std::make_shared<Departure>(io_, identity_.id, engine_, service_.tails(),
+                                           service_.forwarded_writes(), std::move(drain),
+                                           [this](Departure::Result result) { on_departed(result); });
   departure_->begin(way);
 }
 

@@ -67,8 +67,7 @@ class Node {
   service::Service& service() { return service_; }
   void on_durable(RecordNumber upto) { engine_.on_durable(upto); }
   void on_damage(const storage::Damage& damage);
-  // `forwarded` belongs to the service that the front ends call, which is not this node's own.
-  void depart(Departure::Way way, service::ForwardedWrites& forwarded);
+  void depart(Departure::Way way);
   // It learned so before it saw a leader: whoever is removed while it runs is wanted gone.
   bool was_removed_while_away() const { return removed_ && !departure_ && !had_leader_; }
   // It stops because a majority goes on without what this node has (consensus.md OC9), and --rejoin has it join anew.
@@ -94,7 +93,7 @@ class Node {
   void on_refused(NodeId peer, const ErrorAnswer& why);
   void on_answers(const std::vector<Inquiry::Finding>& findings);
   void follow_configuration();
-  void begin_departure(Departure::Way way, service::ForwardedWrites& forwarded);
+  void begin_departure(Departure::Way way);
   void announce_stop();
   void on_departed(Departure::Result result);
   void on_removed();

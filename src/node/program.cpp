@@ -239,7 +239,7 @@ Startup::Events Program::startup_events() {
   Startup::Events events;
   events.on_member = [this] {
     start_node();
-    if (ends_by_ && !exiting_) node_->depart(*ends_by_, service_.forwarded_writes());
+    if (ends_by_ && !exiting_) node_->depart(*ends_by_);
   };
   events.on_newcomer = [this] {
     if (options_.data_directory_is_given) return;
@@ -390,7 +390,7 @@ void Program::on_signal(int signal) {
   traces_.hurry();
   const bool leave = signal == SIGINT || options_.leave_on_terminate;
   ends_by_ = leave ? Departure::Way::leave : Departure::Way::stop;
-  if (node_ && !exiting_) return node_->depart(*ends_by_, service_.forwarded_writes());
+  if (node_ && !exiting_) return node_->depart(*ends_by_);
   if (exiting_ || !startup_.end_soon()) exit(exit_status::done);
 }
 

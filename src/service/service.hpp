@@ -75,6 +75,7 @@ class Service {
   virtual std::vector<Check> readiness() = 0;
   virtual SyncState sync_state() const { return SyncState::in_sync; }
   virtual Waits& waits() { return waits_; }
+  virtual ForwardedWrites& forwarded_writes() { return forwarded_writes_; }
   virtual Vitals vitals() { return {}; }
   // Returns the name that Consul's clients know this cluster by, in lower case.
   virtual std::string datacenter() const { return "dc1"; }
@@ -133,7 +134,6 @@ class Service {
   std::shared_ptr<JobQueues> job_queues() const { return job_queues_.lock(); }
   void offer_problems(std::weak_ptr<ProblemList> problems) { problems_ = std::move(problems); }
   std::shared_ptr<ProblemList> problems() const { return problems_.lock(); }
-  ForwardedWrites& forwarded_writes() { return forwarded_writes_; }
 
  protected:
   // These functions run after the permission check. Front ends cannot call them, so none can skip the check.

@@ -42,6 +42,9 @@ class ServiceReception : public service::Service {
   service::Waits& waits() override {
     return member_ == nullptr ? service::Service::waits() : member_->waits();
   }
+  service::ForwardedWrites& forwarded_writes() override {
+    return member_ == nullptr ? service::Service::forwarded_writes() : member_->forwarded_writes();
+  }
   std::string datacenter() const override { return datacenter_; }
   service::Vitals vitals() override { return member_ == nullptr ? service::Vitals() : member_->vitals(); }
   bool is_known_as(std::string_view host) override;
