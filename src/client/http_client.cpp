@@ -7,6 +7,7 @@
 
 #include "base/printable.hpp"
 #include "client/attempts.hpp"
+#include "client/leaderless_calls.hpp"
 #include "client/routes.hpp"
 #include "transport/backoff.hpp"
 #include "transport/coroutine.hpp"
@@ -30,6 +31,13 @@ constexpr milliseconds telling_attempt_min{200};
 Error cancelled_error() {
   return {std::make_error_code(std::errc::operation_canceled), "the call was cancelled"};
 }
+
+Error knows_no_leader(const std::string& address) {
+  return {std::make_error_code(std::errc::network_down), address + " knows no leader"};
+}
+
+// The argument is a response of /v1/status/leader.
+bool names_leader(const HttpAnswer& answer) { return !answer.body.starts_with("\"\""); }
 
 HttpVerdict verdict_on_attempt(const Result<MemberResponse>& answer, bool is_sent, const HttpTerms& terms) {
   if (answer) {
@@ -300,25 +308,59 @@ asio::awaitable<void> HttpClient::watch(std::string address) {
 // change has to go to another member.
 asio::awaitable<void> HttpClient::probe(std::string address, milliseconds within) {
   const auto began = Clock::now();
-  std::unique_ptr<Line> line = take_line(address);
-  Result<HttpAnswer> answer = HttpAnswer();
-  if (line->prepared == Clock::time_point()) answer = co_await prepare(*line, true, within);
-  const HttpCall question{.target = "/v1/status/leader"};
-  if (answer) answer = co_await line->connection.ask(question, within);
+  const Result<HttpAnswer> answer = co_await ask_for_leader(address, within);
   const bool is_silent = !answer && answer.error().code == std::errc::timed_out;
   // A link that is down, or a firewall that rejects, fails a new connection at once and leaves an idle one open.
   const bool is_unreachable = !answer && answer.error().code == std::errc::host_unreachable;
-  const bool has_no_leader = answer && answer->status == 200 && answer->body.starts_with("\"\"");
-  if (answer) keep(std::move(line));
+  const bool has_no_leader = answer && answer->status == 200 && !names_leader(*answer);
+  bool has_stale_query = false;
   if (is_silent) at_[address].kept.clear();
   for (Attempt* attempt : at_[address].waiting) {
     if (began - attempt->sent < member_silent_after / 2) continue;
     HttpConnection& connection = attempt->line->connection;
     if (is_silent) connection.close_as_silent();
     if (is_unreachable && attempt->terms.held > milliseconds(0)) connection.close(answer.error());
-    if (has_no_leader && attempt->call.method == "GET" && members_.candidates().size() > 1)
-      connection.close({std::make_error_code(std::errc::network_down), address + " knows no leader"});
+    if (!has_no_leader || attempt->call.method != "GET" || members_.candidates().size() < 2) continue;
+    if (needs_leader(attempt->call)) {
+      connection.close(knows_no_leader(address));
+    } else {
+      has_stale_query = true;
+    }
   }
+  if (!has_stale_query || std::exchange(at_[address].are_others_asked, true)) co_return;
+  auto move = [self = shared_from_this(), address, within] {
+    return self->move_to_member_with_leader(address, within);
+  };
+  transport::start_coroutine(executor_, std::move(move));
+}
+
+asio::awaitable<Result<HttpAnswer>> HttpClient::ask_for_leader(std::string address, milliseconds within) {
+  std::unique_ptr<Line> line = take_line(address);
+  Result<HttpAnswer> answer = HttpAnswer();
+  if (line->prepared == Clock::time_point()) answer = co_await prepare(*line, true, within);
+  const HttpCall question{.target = "/v1/status/leader"};
+  if (answer) answer = co_await line->connection.ask(question, within);
+  if (answer) keep(std::move(line));
+  co_return answer;
+}
+
+// A query that needs no leader leaves its member only for one that has a leader. In an outage no member is better, and
+// each move would cost a TLS handshake.
+asio::awaitable<void> HttpClient::move_to_member_with_leader(std::string address, milliseconds within) {
+  const auto began = Clock::now();
+  const std::vector<std::string> others = members_.candidates();
+  for (const std::string& other : others) {
+    if (other == address) continue;
+    const Result<HttpAnswer> answer = co_await ask_for_leader(other, within);
+    if (!answer || answer->status != 200 || !names_leader(*answer)) continue;
+    members_.learn_leader(other);
+    for (Attempt* attempt : at_[address].waiting) {
+      if (attempt->sent < began && !needs_leader(attempt->call))
+        attempt->line->connection.close(knows_no_leader(address));
+    }
+    break;
+  }
+  at_[address].are_others_asked = false;
 }
 
 std::unique_ptr<HttpClient::Line> HttpClient::take_line(const std::string& address) {

@@ -131,6 +131,8 @@ class HttpClient : public std::enable_shared_from_this<HttpClient> {
     // Each of these attempts has been sent, and removes itself when it ends.
     std::set<Attempt*> waiting;
     bool is_watched = false;
+    // While this member knows no leader, the others are asked whether they do.
+    bool are_others_asked = false;
   };
   class Waiting;
 
@@ -141,6 +143,8 @@ class HttpClient : public std::enable_shared_from_this<HttpClient> {
   asio::awaitable<Result<void>> check_cluster(Line& line, std::chrono::milliseconds within);
   asio::awaitable<void> watch(std::string address);
   asio::awaitable<void> probe(std::string address, std::chrono::milliseconds within);
+  asio::awaitable<Result<HttpAnswer>> ask_for_leader(std::string address, std::chrono::milliseconds within);
+  asio::awaitable<void> move_to_member_with_leader(std::string address, std::chrono::milliseconds within);
   std::unique_ptr<Line> take_line(const std::string& address);
   void keep(std::unique_ptr<Line> line);
   void tell_waiting(const std::string& reason);

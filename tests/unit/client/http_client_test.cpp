@@ -175,6 +175,19 @@ TEST_F(HttpClientTest, AWaitingCallStaysUntilItsMemberKnowsNoLeader) {
   EXPECT_EQ(first.probes, 2);
 }
 
+// In an outage, each stale query once opened a new connection every second.
+TEST_F(HttpClientTest, AStaleQueryLeavesItsMemberOnlyForOneThatKnowsALeader) {
+  first.manner = Manner::holds_call;
+  first.leader = second.leader = "\"\"";
+  terms.held = 10min;
+  begin({.target = "/x?stale"});
+  while (second.probes < 2 && !outcome) io.run_one();
+  ASSERT_FALSE(outcome);
+  second.leader = "\"somebody\"";
+  EXPECT_EQ(finish().value().member, second.address());
+  EXPECT_EQ(first.calls.size(), 1U);
+}
+
 TEST_F(HttpClientTest, CancellingEndsAWaitingCall) {
   first.manner = Manner::holds_call;
   begin();
