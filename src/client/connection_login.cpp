@@ -3,6 +3,7 @@
 #include <chrono>
 #include <utility>
 
+#include "transport/credential_problems.hpp"
 #include "transport/credentials.hpp"
 #include "transport/log_in.hpp"
 
@@ -16,7 +17,10 @@ Error pending_because(std::string why) { return {std::make_error_code(login_pend
 asio::awaitable<Result<std::string>> ConnectionLogin::begin(transport::Stream& stream) {
   credentials_ = transport::Credentials::for_next_login();
   is_accepted_ = false;
-  return transport::log_in(stream, credentials_);
+  Result<std::string> header = co_await transport::log_in(stream, credentials_);
+  // After a rotation of the secret, the former token fails as early as in the handshake.
+  if (!header) header.error().what += transport::CredentialProblems::of_process().remark();
+  co_return header;
 }
 
 std::string ConnectionLogin::token_for(transport::Stream& stream) const {

@@ -8,6 +8,7 @@
 #include "base/trace_parent.hpp"
 #include "client/describe.hpp"
 #include "protocol/codec.hpp"
+#include "transport/credential_problems.hpp"
 #include "transport/socket_options.hpp"
 
 namespace bellwether::client {
@@ -55,7 +56,7 @@ std::optional<Error> problem_of(const std::string& address, const transport::Htt
   if (refusal == nullptr) return error(std::errc::protocol_error, " sent no complete HTTP response");
   return error(refusal->code == ErrorCode::busy ? std::errc::resource_unavailable_try_again
                                                 : std::errc::operation_not_permitted,
-               ": " + describe(*refusal));
+               ": " + describe(*refusal) + transport::CredentialProblems::of_process().remark());
 }
 
 }  // namespace

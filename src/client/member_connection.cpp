@@ -10,6 +10,7 @@
 #include "client/describe.hpp"
 #include "protocol/limits.hpp"
 #include "transport/coroutine.hpp"
+#include "transport/credential_problems.hpp"
 #include "transport/socket_options.hpp"
 
 namespace bellwether::client {
@@ -106,11 +107,13 @@ std::optional<Result<Tagged>> MemberConnection::take_received() {
   Frame& frame = std::get<Frame>(next);
   auto decoded = decode(frame.header, std::move(frame.body));
   if (!decoded) return refusal("what came from " + address_, decoded.error().answer);
-  const auto* error = std::get_if<ErrorAnswer>(&decoded->packet);
+  auto* error = std::get_if<ErrorAnswer>(&decoded->packet);
   if (error == nullptr) {
     login_.on_accepted();
   } else if (auto pending = login_.on_error(address_, *error)) {
     return Result<Tagged>(tl::unexpected(*std::move(pending)));
+  } else if (error->code == ErrorCode::refused) {
+    error->message += transport::CredentialProblems::of_process().remark();
   }
   return std::move(*decoded);
 }

@@ -101,6 +101,7 @@ void Producer::on_waiting(const std::string& reason) {
 }
 
 void Producer::watch_for_stalls() {
+  settings::check_login_files();
   const bool has_work =
       appender_->unacknowledged() > 0 || (files_ != nullptr && files_->has_lines_awaiting_registration());
   if (const auto line = stalls_.on_tick(has_work, steady_clock::now())) console_.error(*line);

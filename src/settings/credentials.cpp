@@ -14,11 +14,13 @@
 #include <utility>
 
 #include "access/login_name.hpp"
+#include "base/journal.hpp"
 #include "settings/data_owner.hpp"
 #include "settings/login_files.hpp"
 #include "settings/plain_text.hpp"
 #include "settings/readers.hpp"
 #include "settings/shell_word.hpp"
+#include "transport/credential_problems.hpp"
 
 namespace bellwether::settings {
 namespace {
@@ -30,12 +32,6 @@ tl::unexpected<Error> bad_credentials(std::string why) {
 }
 
 using SharedCredentials = std::shared_ptr<const transport::Credentials>;
-
-// A pipe is not read again, because that might wait for ever.
-bool can_be_read_again(const std::string& path) {
-  struct stat status {};
-  return ::stat(path.c_str(), &status) == 0 && S_ISREG(status.st_mode);
-}
 
 Result<SharedCredentials> login_by_secret(std::string_view text) {
   // Producers and sessions belong to the name, so the name stays when the machine is renamed.
@@ -49,7 +45,17 @@ Result<SharedCredentials> login_by_secret(std::string_view text) {
 class LoginFile {
  public:
   // Without `ca`, the file holds a secret.
-  LoginFile(std::string path, std::optional<CaFile> ca) : path_(std::move(path)), ca_(std::move(ca)) {}
+  LoginFile(std::string path, std::optional<CaFile> ca)
+      : path_(std::move(path)),
+        ca_(std::move(ca)),
+        is_regular_(can_be_read_again(path_)),
+        is_ca_regular_(ca_ && can_be_read_again(ca_->path)) {}
+  LoginFile(const LoginFile&) = delete;
+  LoginFile& operator=(const LoginFile&) = delete;
+  ~LoginFile() {
+    transport::CredentialProblems::of_process().note(path_, {});
+    if (ca_) transport::CredentialProblems::of_process().note(ca_->path, {});
+  }
 
   Result<void> read() {
     return with_file(path_, [this](std::string_view text) { return take(text); });
@@ -58,8 +64,9 @@ class LoginFile {
   // A file that is gone or half written changes nothing.
   SharedCredentials renewed() {
     const std::lock_guard lock(mutex_);
-    if (can_be_read_again(path_)) (void)read();
-    if (credentials_->has_jwt() && can_be_read_again(ca_->path)) (void)read_authorities();
+    if (is_regular_ || can_be_read_again(path_)) read_again(path_, [this] { return read(); });
+    if (credentials_->has_jwt() && (is_ca_regular_ || can_be_read_again(ca_->path)))
+      read_again(ca_->path, [this] { return read_authorities(); });
     return credentials_;
   }
 
@@ -104,6 +111,8 @@ class LoginFile {
 
   const std::string path_;
   const std::optional<CaFile> ca_;
+  const bool is_regular_;
+  const bool is_ca_regular_;
   std::mutex mutex_;
   SharedCredentials credentials_;
   std::size_t hash_ = 0;
@@ -122,7 +131,11 @@ Result<Renewal> login_by_file(std::string_view named, const std::optional<CaFile
   return file->read().map([&]() -> Renewal { return [file] { return file->renewed(); }; });
 }
 
-void use_in_process(const Renewal& renewal) { transport::Credentials::use(renewal(), renewal); }
+void use_in_process(const Renewal& renewal) {
+  transport::CredentialProblems::of_process().warn_by(
+      [](const std::string& text) { journal::print(journal::Priority::warning, "warning: " + text + "\n"); });
+  transport::Credentials::use(renewal(), renewal);
+}
 
 Result<std::string> read_start_of_file(const std::string& path, std::size_t bytes_max) {
   // The library reads the file for each login. With the mode "e", a program that is started meanwhile does not inherit it.
@@ -248,6 +261,20 @@ std::vector<Flag> login_flags() {
            .has_variable = true,
            .is_never_empty = true,
            .excludes = {"--token"}}};
+}
+
+void check_login_files() { transport::Credentials::for_next_login(); }
+
+void read_again(const std::string& path, const std::function<Result<void>()>& read) {
+  struct stat status {};
+  const bool may_wait = ::stat(path.c_str(), &status) == 0 && !S_ISREG(status.st_mode);
+  const Result<void> result = may_wait ? bad_credentials(path + " is not a regular file") : read();
+  transport::CredentialProblems::of_process().note(path, result ? std::string() : result.error().what);
+}
+
+bool can_be_read_again(const std::string& path) {
+  struct stat status {};
+  return ::stat(path.c_str(), &status) == 0 && S_ISREG(status.st_mode);
 }
 
 std::string name_of_machine() {

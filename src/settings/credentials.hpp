@@ -48,6 +48,12 @@ Result<transport::Credentials::Renewal> login_by_secret_file(std::string_view pa
 // logs in with what the file holds at the time of each login.
 std::vector<Flag> login_flags();
 bool has_login();  // whether one of them was read
+// Reads their files again. A program that rarely logs in calls this regularly, so that it warns of an unusable file in time.
+void check_login_files();
+// Calls `read` for a file that has been read before, and passes its error to transport/credential_problems.hpp.
+void read_again(const std::string& path, const std::function<Result<void>()>& read);
+// Returns false for a pipe, whose contents can be read only once.
+bool can_be_read_again(const std::string& path);
 std::string name_of_machine();
 // Returns the name by which nodes know a program that logs in with the secret itself: root@web1.
 std::string user_and_host();
