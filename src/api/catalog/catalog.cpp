@@ -18,6 +18,7 @@ constexpr std::string_view service_id_word = service_id_prefix.substr(1, service
 constexpr std::string_view check_id_word = "check-id";
 constexpr std::string_view spelling_word = "spelling";
 constexpr std::string_view left_word = "left";
+constexpr std::string_view rival_word = "rival";
 constexpr std::string_view external_node_word = "external-node";
 constexpr std::string_view external_service_word = "external-service";
 constexpr std::string_view external_check_word = "external-check";
@@ -318,6 +319,8 @@ std::string key_of_leaving(NodeId member, std::string_view id) {
 }
 
 KeyRange range_of_leavings(std::string_view id) { return keys_with_prefix(prefix_of({left_word, id})); }
+
+std::string key_of_rival(NodeId host) { return joined({rival_word, text_of(host)}); }
 
 std::string key_of_failure(NodeId member) { return joined({service_word, "", text_of(member)}); }
 

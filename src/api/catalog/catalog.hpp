@@ -10,6 +10,7 @@
 //   \0 service \0 \0 MEMBER                          none: the leader has marked the member as failed
 //   \0 spelling \0 name \0 NAME \0 MEMBER \0 ID      none: this instance's name has capital letters
 //   \0 left \0 ID \0 MEMBER                          none: the member had this service, and others still have it
+//   \0 rival \0 MEMBER                               the address of an agent that was refused this host's name; a session holds it
 //   \0 external-node \0 MEMBER                       a checksum of the node's record without its checks
 //   \0 external-service \0 MEMBER \0 ID              NAME, in the place of service-id
 //   \0 external-check \0 MEMBER \0 CHECK             NAME \0 ID, in the place of check-id
@@ -139,6 +140,8 @@ Origin stored_origin(const state::Store& store, const Place& place);
 bool had_other_endpoint(const state::Store& store, NodeId member, const Place& place);
 std::string key_of_leaving(NodeId member, std::string_view id);
 KeyRange range_of_leavings(std::string_view id);
+
+std::string key_of_rival(NodeId host);
 
 std::string key_of_failure(NodeId member);
 bool is_marked_failed(const state::Store& store, NodeId member);

@@ -3,6 +3,7 @@
 
 #include "api/catalog/hosts.hpp"
 #include "api/catalog/registry.hpp"
+#include "api/catalog/silent_members.hpp"
 #include "protocol/error_answer.hpp"
 #include "state/tables.hpp"
 
@@ -54,20 +55,23 @@ void Registry::announce_host(HostState state, Cost size, const service::GrantPtr
   }
   const auto fingerprint = std::make_shared<std::uint64_t>();
   auto pass = [this, name = state.name, address = state.address,
-               tell = with_fingerprint(fingerprint, std::move(done))](const auto& is_equal) {
+               tell = noting_rival(state.name, state.address,
+                                   with_fingerprint(fingerprint, std::move(done)))](const auto& is_equal) {
     if (!is_equal) return tell(is_equal);
     look_up_host(name, address, service::own_work, tell, [this, tell](const std::optional<Host>& host) {
       host ? revive_host(*host, tell) : tell(false);
     });
   };
+  auto store = [this, former_address = state.former_address, size, fingerprint,
+                pass = std::move(pass)](std::vector<Instance> wanted) {
+    store_host(std::move(wanted), former_address, size, fingerprint, pass);
+  };
   service_.workers().run(
       size, [state = std::move(state)]() mutable { return instances_of(std::move(state)); },
-      [this, size, fingerprint, pass = std::move(pass)](std::vector<Instance> wanted) {
-        store_host(std::move(wanted), size, fingerprint, pass);
-      });
+      std::move(store));
 }
 
-void Registry::store_host(std::vector<Instance> instances, Cost size,
+void Registry::store_host(std::vector<Instance> instances, const std::string& former_address, Cost size,
                           const std::shared_ptr<std::uint64_t>& fingerprint, Done done) {
   const auto wanted = std::make_shared<std::vector<Instance>>(std::move(instances));
   const NodeId node = wanted->front().member;
@@ -76,9 +80,10 @@ void Registry::store_host(std::vector<Instance> instances, Cost size,
   task.brought = size;
   task.has_many_places = [node](const state::Store& store) { return has_many_services(store, node); };
   Task in_full_store = task;
-  task.plan = [wanted, node, fingerprint](const state::Store& store, std::vector<Instance> found) {
+  task.plan = [wanted, former_address, node, fingerprint](const state::Store& store,
+                                                          std::vector<Instance> found) {
     *fingerprint = fingerprint_of_host(store, node);
-    return plan_host(store, std::move(found), *wanted);
+    return plan_host(store, std::move(found), *wanted, former_address);
   };
   in_full_store.plan = [wanted](const state::Store& /*store*/, std::vector<Instance> found) {
     return plan_host_in_full_store(std::move(found), *wanted);
@@ -111,6 +116,11 @@ void Registry::change_until_equal(const std::shared_ptr<const Task>& task, Done 
 }
 
 void Registry::revive_host(const Host& host, Done done) {
+  // An agent that has got the name at last is no rival any more.
+  const state::Store store = service_.store()->snapshot();
+  const KeyRecord* rival = store.keys().present(key_of_rival(host.id));
+  if (rival != nullptr && rival->value == host.address)
+    service_.store()->run(command::End{rival->holder}, service::own_work, [](const auto&) {});
   auto write = [this, host, done = std::move(done)](const auto& session) {
     if (!session) return done(tl::unexpected(session.error()));
     if (*session == host.session) return done(true);
@@ -145,9 +155,74 @@ void Registry::renew_host(const std::string& name, const std::string& address, c
 void Registry::remove_host(const std::string& name, const std::string& address,
                            const service::GrantPtr& grant, Done done) {
   OnHost remove = [this, done](const std::optional<Host>& host) {
-    host ? remove_external_node(host->id, service::own_work, done) : done(false);
+    if (!host) return done(false);
+    remove_external_node(host->id, service::own_work, done);
   };
   look_up_host(name, address, grant, std::move(done), std::move(remove));
+}
+
+void Registry::end_sessions_of_host(const std::string& name, const std::string& address,
+                                    const service::GrantPtr& grant, Done done) {
+  OnHost end = [this, node = external_id_of(name), done](const std::optional<Host>& /*host*/) {
+    end_bound_sessions(node, done);
+  };
+  look_up_host(name, address, grant, noting_rival(name, address, std::move(done)), std::move(end));
+}
+
+// Each step ends a few sessions, and the last one finds none.
+void Registry::end_bound_sessions(NodeId host, Done done) {
+  auto look = [host](const state::Store& store) {
+    std::vector<SessionId> bound;
+    store.sessions().visit_sessions([&](const Session& session) {
+      if (session.node == host && ends_with_its_node(session) && bound.size() < Chores::of_a_kind_max)
+        bound.push_back(session.id);
+    });
+    return bound;
+  };
+  auto end = [this, host, done = std::move(done)](const auto& bound) {
+    if (!bound) return done(tl::unexpected(bound.error()));
+    if (bound->empty()) return done(true);
+    struct Step {
+      std::size_t in_flight = 0;
+      std::optional<ErrorAnswer> error = {};
+    };
+    const auto step = std::make_shared<Step>(Step{bound->size()});
+    for (const SessionId& session : *bound) {
+      service_.store()->run(command::End{session}, service::own_work,
+                            [this, host, done, step](const auto& outcome) {
+                              if (!outcome) step->error = outcome.error();
+                              if (--step->in_flight > 0) return;
+                              if (step->error) return done(tl::unexpected(*step->error));
+                              end_bound_sessions(host, done);
+                            });
+    }
+  };
+  service_.store()->ask(
+      service::StoreService::Freshness::latest, service::own_work, access::Right::token,
+      [](const state::Store& store) { return Cost{.records = store.sessions().size()}; }, std::move(look),
+      std::move(end));
+}
+
+Registry::Done Registry::noting_rival(const std::string& name, const std::string& address, Done done) {
+  return [this, host = external_id_of(name), address, done = std::move(done)](const auto& result) {
+    if (!result && result.error().code == ErrorCode::id_in_use) note_rival(host, address);
+    done(result);
+  };
+}
+
+// The refused agent retries every few seconds, and so renews the session that holds the record. The record is only a
+// hint for operators, so a failure to write it is ignored.
+void Registry::note_rival(NodeId host, const std::string& address) {
+  const state::Store store = service_.store()->snapshot();
+  const std::string key = key_of_rival(host);
+  const KeyRecord* known = store.keys().present(key);
+  if (known != nullptr && known->value != address) return;
+  const SessionId holder = known == nullptr ? no_session : known->holder;
+  keep_session(holder, host_ttl_ms, [this, key, address, holder](const auto& session) {
+    if (!session || *session == holder) return;
+    service_.store()->run(command::Transaction{{command::Acquire{key, address, 0, *session}}},
+                          service::own_work, [](const auto&) {});
+  });
 }
 
 }  // namespace bellwether::catalog

@@ -92,6 +92,11 @@ void visit_hosts(const state::Store& store, const std::function<void(const Host&
   });
 }
 
+std::string rival_of(const state::Store& store, const Host& host) {
+  const KeyRecord* rival = store.keys().present(key_of_rival(host.id));
+  return rival == nullptr || !host.is_alive() || rival->value == host.address ? std::string() : rival->value;
+}
+
 // A token with `services` can change the address of any external node, so the check remembers the agent's.
 Check host_check(const std::string& address) {
   Check check;
@@ -193,12 +198,13 @@ Registry::Planned plan_host_in_full_store(std::vector<Instance> found, const std
 }
 
 Registry::Planned plan_host(const state::Store& store, std::vector<Instance> found,
-                            const std::vector<Instance>& wanted) {
+                            const std::vector<Instance>& wanted, const std::string& former_address) {
   const Instance& record = wanted.front();
   std::map<std::string, Instance> stored;
   for (Instance& instance : found) stored[instance.service.id] = std::move(instance);
   const auto host = stored.contains("") ? host_in(stored[""]) : std::nullopt;
-  if (auto taken = host ? refuse_other_address(*host, record.service.address) : std::nullopt)
+  const bool is_other = host && host->address != former_address;
+  if (auto taken = is_other ? refuse_other_address(*host, record.service.address) : std::nullopt)
     return tl::unexpected(*std::move(taken));
   if (!stored.contains("") &&
       size_of(store, range_of_external_nodes()).records >= Registry::external_nodes_max)

@@ -28,6 +28,8 @@ struct HostState {
   std::string address;
   // Each instance has its checks and their findings. The one without a name has the checks of the host itself.
   std::vector<Instance> instances;
+  // The agent has kept the host alive from this address until its machine lost it.
+  std::string former_address = {};
 };
 
 struct Host {
@@ -44,6 +46,8 @@ struct Host {
 // Returns nullopt if there is no such node, or if no agent has announced it.
 std::optional<Host> find_host(const state::Store& store, NodeId node);
 void visit_hosts(const state::Store& store, const std::function<void(const Host&)>& visit);
+// Returns the address of another agent that has recently been refused the name of this living host, or an empty string.
+std::string rival_of(const state::Store& store, const Host& host);
 // Returns the check that the agent at this address renews.
 Check host_check(const std::string& address);
 // A host's node ID depends only on its name, so that it survives the loss of the agent's directory.
@@ -63,7 +67,7 @@ std::uint64_t fingerprint_of_host(const state::Store& store, NodeId node);
 // Plans the next small step from `found`, the instances at those places, to `wanted`, which instances_of() has
 // returned. The plan is nullopt if the two are equal.
 Registry::Planned plan_host(const state::Store& store, std::vector<Instance> found,
-                            const std::vector<Instance>& wanted);
+                            const std::vector<Instance>& wanted, const std::string& former_address);
 // A full store takes only deletions. So this step removes the instances that would mislead clients: those that are gone,
 // have failed or have moved. The plan is nullopt if none is left.
 Registry::Planned plan_host_in_full_store(std::vector<Instance> found, const std::vector<Instance>& wanted);

@@ -106,7 +106,7 @@ class Registry {
   void remove_external_check(NodeId node, const std::string& id, const service::GrantPtr& grant, Done done);
   void remove_external_node(NodeId node, const service::GrantPtr& grant, Done done);
 
-  // These three serve the agent of a host (AG9), and are defined in host_registry.cpp. An empty address matches any
+  // These four serve the agent of a host (AG9), and are defined in host_registry.cpp. An empty address matches any
   // agent. `size` is that of the state.
   // Makes the catalog equal to the state, and then lets the host's check pass.
   void announce_host(HostState state, Cost size, const service::GrantPtr& grant, OnFingerprint done);
@@ -114,6 +114,9 @@ class Registry {
                   OnFingerprint done);
   void remove_host(const std::string& name, const std::string& address, const service::GrantPtr& grant,
                    Done done);
+  // Ends the sessions that have the host's check and no TTL, because the machine has rebooted (AG15).
+  void end_sessions_of_host(const std::string& name, const std::string& address,
+                            const service::GrantPtr& grant, Done done);
 
   const UnwrittenOutputs& unwritten_outputs() const { return unwritten_outputs_; }
 
@@ -140,10 +143,14 @@ class Registry {
   void look_up_host(const std::string& name, const std::string& address, const service::GrantPtr& grant,
                     Done failed, OnHost use);
   // Sets `fingerprint` to that of the store in which it has found the host equal to the instances.
-  void store_host(std::vector<Instance> instances, Cost size,
+  void store_host(std::vector<Instance> instances, const std::string& former_address, Cost size,
                   const std::shared_ptr<std::uint64_t>& fingerprint, Done done);
   void change_until_equal(const std::shared_ptr<const Task>& task, Done done, std::size_t steps_left);
   void revive_host(const Host& host, Done done);
+  void end_bound_sessions(NodeId host, Done done);
+  // Returns `done`, after a step that records the agent at this address as a rival if the name is refused to it.
+  Done noting_rival(const std::string& name, const std::string& address, Done done);
+  void note_rival(NodeId host, const std::string& address);
   void change(Task task, Done done);
   void attempt(const std::shared_ptr<const Task>& task, Done done, int tries);
   // Opens the new sessions of the edit from the one at `opened` on, and then runs its transaction.

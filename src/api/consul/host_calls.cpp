@@ -13,6 +13,12 @@
 #include "base/printable.hpp"
 
 namespace bellwether::consul {
+namespace {
+
+// A refused address is stored, so it has the same limit as the address in a body.
+constexpr std::size_t address_bytes_max = 512;
+
+}  // namespace
 
 std::string why_no_host_name(std::string_view name) {
   constexpr std::size_t shown_bytes_max = 64;
@@ -33,7 +39,13 @@ void HostCalls::answer(const http::Request& request, const http::Target& target,
   if (const auto denial = service::refuse(request.grant, service::OfHost{name}))
     return done(answer_error(*denial, request.grant));
   const std::string address = parameter(target.query, "address");
-  if (request.method == http::Method::remove) {
+  if (address.size() > address_bytes_max) return done(refuse(400, "the address is too long"));
+  if (request.method == http::Method::remove && http::query_value(target.query, "sessions")) {
+    // An older member ignores the parameter and removes the host. The body tells the agent which of the two has happened.
+    registry_.end_sessions_of_host(name, address, request.grant, [done = std::move(done)](const auto& ended) {
+      done(ended ? json_response(R"({"sessions":0})") : answer_error(ended.error()));
+    });
+  } else if (request.method == http::Method::remove) {
     registry_.remove_host(name, address, request.grant, [done = std::move(done)](const auto& removed) {
       done(removed ? json_response("true") : answer_error(removed.error()));
     });
@@ -46,10 +58,12 @@ void HostCalls::answer(const http::Request& request, const http::Target& target,
 
 void HostCalls::announce(const std::string& name, const http::Request& request, Reply done) {
   auto store = [this, name, grant = request.grant, bytes = request.body().size(), done,
+                former_address = parameter(http::target_of(request).query, "former"),
                 tell = with_cluster(name, request, done)](auto read) {
     if (auto* refusal = std::get_if<http::Response>(&read)) return done(std::move(*refusal));
     auto& host = std::get<catalog::HostState>(read);
     host.name = name;
+    host.former_address = former_address;
     registry_.announce_host(std::move(host), {.bytes = bytes}, grant, tell);
   };
   read_body(service_.workers(), request, read_host, std::move(store));

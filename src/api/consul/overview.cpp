@@ -93,6 +93,8 @@ Answer hosts(const state::Store& store, std::size_t limit, const service::GrantP
       writer.open_object().text("name", host.name).text("address", host.address);
       writer.word("health", host.is_alive() ? "passing" : "critical");
       writer.number("services", catalog::count_services_at_external_node(store, host.id));
+      if (const std::string rival = catalog::rival_of(store, host); !rival.empty())
+        writer.text("refused_address", rival);
       piece.add(text_of(writer.close_object()));
     }
     return told < all.size();

@@ -1,5 +1,6 @@
 // The problems of registered services, and of the hosts of agents.
 #include <algorithm>
+#include <map>
 #include <set>
 #include <utility>
 #include <vector>
@@ -7,6 +8,7 @@
 #include "api/catalog/hosts.hpp"
 #include "api/consul/member_health.hpp"
 #include "api/problems/rules.hpp"
+#include "base/printable.hpp"
 
 namespace bellwether::problems {
 namespace {
@@ -77,6 +79,27 @@ Problem problem_of_host(const state::Store& store, const catalog::Host& host, bo
           .subject = host.name};
 }
 
+// The agent removes the former name itself, unless its token or its state file did not allow that.
+Problem problem_of_renamed(const state::Store& store, const catalog::Host& host, const std::string& living,
+                           bool is_critical) {
+  Problem problem = problem_of_host(store, host, is_critical);
+  problem.advice =
+      "The living host " + living +
+      " has the same address. If that is the new name of this host, delete the former one from the catalog:";
+  return problem;
+}
+
+Problem problem_of_rival(const catalog::Host& host, const std::string& rival) {
+  return {.kind = Kind::critical_host,
+          .summary = "the agent at " + printable(rival) + " is refused, because the agent at " +
+                     host.address + " uses the name " + host.name,
+          .advice =
+              "The services of the refused agent are not in the catalog. Give one of the two another "
+              "--node-name.",
+          .inspect = command_on("hosts", host.name),
+          .subject = host.name};
+}
+
 Problem problem_of_hosts(const std::vector<catalog::Host>& critical, std::size_t all) {
   std::string names;
   for (std::size_t at = 0; at < hosts_listed_max; ++at) names += critical[at].name + ", ";
@@ -97,8 +120,14 @@ void check_hosts(const state::Store& store, const catalog::NodeRecords& records,
                  const std::set<NodeId>& needed, const History& history, Time now, Report& report) {
   std::size_t all = 0;
   std::vector<catalog::Host> critical;
+  std::map<std::string, std::string> living_by_address;
+  std::size_t rivals = 0;
   catalog::visit_hosts(store, [&](const catalog::Host& host) {
     ++all;
+    if (host.is_alive()) living_by_address.emplace(host.address, host.name);
+    if (const std::string rival = catalog::rival_of(store, host);
+        !rival.empty() && rivals++ < hosts_listed_max)
+      report.add(problem_of_rival(host, rival));
     if (host.is_alive() || is_excused(records.of(host.id), history, now)) return;
     // The report only notes what a silence hides.
     if (report.is_silenced(Kind::critical_host, host.name, {}))
@@ -107,8 +136,12 @@ void check_hosts(const state::Store& store, const catalog::NodeRecords& records,
   });
   std::ranges::sort(critical, {}, &catalog::Host::name);
   if (critical.size() > hosts_listed_max) return report.add(problem_of_hosts(critical, all));
-  for (const catalog::Host& host : critical)
-    report.add(problem_of_host(store, host, needed.contains(host.id)));
+  for (const catalog::Host& host : critical) {
+    const auto living = living_by_address.find(host.address);
+    report.add(living == living_by_address.end()
+                   ? problem_of_host(store, host, needed.contains(host.id))
+                   : problem_of_renamed(store, host, living->second, needed.contains(host.id)));
+  }
 }
 
 // A failed host has a problem of its own. Its services are named only if they have no instance elsewhere.

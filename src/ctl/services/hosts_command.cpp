@@ -63,11 +63,15 @@ int run_hosts(const Options& options) {
     return not_done(options.key.empty() ? "no agent has announced a host"
                                         : "there is no host " + printable(options.key));
   std::vector<TableRow> rows = {{"host", "address", "health", "services"}};
+  std::string refusals;
   for (const Json& host : *hosts) {
     const auto text = [&host](const char* field) { return printable(host.at(field).get<std::string>()); };
     rows.push_back({text("name"), text("address"), text("health"), host.at("services").dump()});
+    if (host.contains("refused_address"))
+      refusals += "name-taken: the agent at " + text("refused_address") + " is refused the name " +
+                  text("name") + "; give it another --node-name\n";
   }
-  return print(as_table(rows));
+  return print(as_table(rows) + refusals);
 }
 
 }  // namespace bellwether::ctl

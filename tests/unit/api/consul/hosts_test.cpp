@@ -258,5 +258,33 @@ TEST_F(HostsTest, AChangeWhileAWorkerComputesTheIndexIsNotMissed) {
   }
 }
 
+TEST_F(HostsTest, ARebootEndsOnlyTheHostsSessionsWithItsCheckAndWithoutATtl) {
+  announce("web1", service("web"));
+  announce("web2", "");
+  for (int i = 0; i < 70; ++i) put("/v1/session/create", R"({"Node":"web1","Name":"bound"})");
+  put("/v1/session/create", R"({"Node":"web1","Name":"timed","TTL":"1h"})");
+  put("/v1/session/create", R"({"Node":"web1","Name":"unchecked","Checks":[]})");
+  put("/v1/session/create", R"({"Node":"web2","Name":"other"})");
+  EXPECT_EQ(call(Method::remove, "/v1/hosts/web1?sessions&address=192.0.2.9").status, 409);
+  EXPECT_EQ(listed("session/list", "/Name").size(), 73U);
+  EXPECT_EQ(call(Method::remove, "/v1/hosts/web1?sessions&address=192.0.2.1").body, R"({"sessions":0})");
+  EXPECT_THAT(listed("session/list", "/Name"), ElementsAre("other", "timed", "unchecked"));
+  EXPECT_THAT(passing(), ElementsAre("web"));
+}
+
+TEST_F(HostsTest, ALivingHostMovesOnlyFromTheAddressThatItsAgentNames) {
+  announce("web1", service("web"));
+  put("/v1/session/create", R"({"Node":"web1","Name":"bound"})");
+  const std::string moved = R"({"Address":"192.0.2.2"})";
+  EXPECT_EQ(put("/v1/hosts/web1?former=192.0.2.9", moved).status, 409);
+  EXPECT_THAT(whole(get("/v1/hosts")), HasSubstr(R"("refused_address":"192.0.2.2")"));
+  for (int attempt = 0; attempt < 2; ++attempt)
+    EXPECT_EQ(put("/v1/hosts/web1?former=192.0.2.1", moved).status, 200);
+  let_pass(seconds(1));
+  EXPECT_THAT(whole(get("/v1/hosts")),
+              HasSubstr(R"("address":"192.0.2.2","health":"passing","services":0})"));
+  EXPECT_THAT(listed("session/list", "/Name"), ElementsAre("bound"));
+}
+
 }  // namespace
 }  // namespace bellwether::consul::hosts_test

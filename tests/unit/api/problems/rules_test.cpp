@@ -407,6 +407,22 @@ TEST_F(Rules, CriticalHostsAreNamedOneByOneUntilTheyAreMany) {
   EXPECT_THAT(found(), HasSubstr("critical-host b, critical-host c"));
 }
 
+TEST_F(Rules, ARefusedAgentIsReportedAndARenamedHostIsNotToBeStarted) {
+  const Session alive = catalog::session_of_check(catalog::host_ttl_ms, NodeId{1});
+  node.keys.run(command::Open{alive}, [](const auto&) {});
+  for (const std::string name : {"former", "present"}) {
+    std::vector<catalog::Instance> host = catalog::instances_of({name, "192.0.2.1", {}});
+    if (name == "present") host[0].states[0] = {{catalog::Health::passing, ""}, alive.id};
+    const catalog::Edit edit({{}, host}, node.keys.store);
+    node.keys.run(edit.transaction(), [](const auto&) {});
+  }
+  const std::string rival = catalog::key_of_rival(catalog::external_id_of("present"));
+  node.keys.run(command::Transaction{{command::Put{rival, "192.0.2.2"}}}, [](const auto&) {});
+  EXPECT_THAT(found(12s), HasSubstr("critical-host present"));
+  EXPECT_THAT(report().json(now_ms()), HasSubstr("the agent at 192.0.2.2 is refused"));
+  EXPECT_THAT(report().json(now_ms()), HasSubstr("The living host present has the same address"));
+}
+
 TEST_F(Rules, ASilenceHoldsForOneSubjectUntilItEnds) {
   commit("orders", 1);
   commit("orders", 1, "nightly");
