@@ -21,6 +21,7 @@ bool is_link_local(const asio::ip::address& address) {
 
 Reach reach_named(std::string_view name) {
   if (name == "any") return Reach::any;
+  if (name == "local") return Reach::local;
   return name == "none" ? Reach::none : Reach::own;
 }
 
@@ -40,15 +41,16 @@ bool is_of_this_machine(const asio::ip::address& address) {
 std::string why_out_of_reach(const asio::ip::address& address, Reach reach, const asio::ip::address& client) {
   const asio::ip::address target = plain(address);
   const asio::ip::address own = plain(client);
-  if (reach == Reach::none) return "this member connects to no host for its clients (--check-hosts none)";
+  if (reach == Reach::none) return "checks may connect to no host (--check-hosts none)";
   if (is_link_local(target))
-    return target.to_string() + " is a link-local address, to which no member connects";
+    return target.to_string() + " is a link-local address, to which no check may connect";
   if (reach == Reach::any) return {};
   if (own.is_unspecified()) return "it is not known which host the check was registered from";
   if (target == own) return {};
-  if (is_of_this_machine(own) && is_of_this_machine(target)) return {};
-  return "this member connects only to the host that the check was registered from, " + own.to_string() +
-         ", and not to " + target.to_string() + " (--check-hosts own)";
+  if (is_of_this_machine(own) && (reach == Reach::local || is_of_this_machine(target))) return {};
+  return "the check may connect only to the host that it was registered from, " + own.to_string() +
+         ", and not to " + target.to_string() +
+         (reach == Reach::local ? " (--check-hosts local)" : " (--check-hosts own)");
 }
 
 }  // namespace bellwether::transport

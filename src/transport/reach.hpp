@@ -10,12 +10,13 @@
 namespace bellwether::transport {
 
 enum class Reach {
-  own,  // the client's own machine
-  any,  // every address but link-local ones
+  own,    // the client's own machine
+  local,  // as `any` for a client on this machine, which could connect there itself, and else as `own`
+  any,    // every address but link-local ones
   none,
 };
 
-Reach reach_named(std::string_view name);  // own, any, none
+Reach reach_named(std::string_view name);  // own, local, any, none
 
 // Returns true for every loopback address, such as Debian's 127.0.1.1, and for the addresses of this machine's interfaces.
 bool is_of_this_machine(const asio::ip::address& address);

@@ -52,7 +52,7 @@ asio::awaitable<Connected> connect(std::string address, Vantage vantage, transpo
   const auto where = transport::parse_address(address);
   if (!where) co_return address + " is not HOST:PORT";
   std::optional<std::vector<asio::ip::address>> clients;
-  if (vantage.reach == transport::Reach::own)
+  if (vantage.reach == transport::Reach::own || vantage.reach == transport::Reach::local)
     clients = co_await transport::addresses_of(vantage.client, left_until(until));
   const auto found = co_await transport::addresses_of(where->host, left_until(until));
   if (!found) co_return "the look-up of " + where->host + " has timed out";

@@ -29,6 +29,14 @@ TEST(Reach, OwnIsTheMachineOfTheClient) {
   EXPECT_FALSE(reaches(elsewhere, Reach::own, "127.0.0.1"));
 }
 
+TEST(Reach, LocalIsAnyHostOnlyForAClientOnThisMachine) {
+  EXPECT_TRUE(reaches(elsewhere, Reach::local, "127.0.0.1"));
+  EXPECT_TRUE(reaches(elsewhere, Reach::local, elsewhere));
+  EXPECT_FALSE(reaches("192.0.2.2", Reach::local, elsewhere));
+  EXPECT_FALSE(reaches("127.0.0.1", Reach::local, elsewhere));
+  EXPECT_FALSE(reaches("169.254.1.1", Reach::local, "127.0.0.1"));
+}
+
 TEST(Reach, LinkLocalAddressesAreNeverReached) {
   for (const char* address : {"169.254.1.1", "::ffff:169.254.1.1", "fe80::1"}) {
     EXPECT_FALSE(reaches(address, Reach::any, elsewhere)) << address;
