@@ -11,6 +11,7 @@ namespace bellwether::agent {
 Cluster::Cluster(const asio::any_io_executor& executor, std::vector<std::string> seeds,
                  const std::vector<std::string>& remembered)
     : members_(std::move(seeds)),
+      executor_(executor),
       client_(client::HttpClient::for_forwarding(executor, members_, random_number())) {
   // The seeds come first, because after a restore they lead to the right cluster.
   for (const std::string& address : remembered) members_.learn(address);
@@ -22,6 +23,10 @@ client::HttpTerms Cluster::terms(std::chrono::milliseconds within) {
 
 asio::awaitable<client::HttpClient::Outcome> Cluster::call(client::HttpCall call, client::HttpTerms terms) {
   return client_->call(std::move(call), std::move(terms));
+}
+
+void Cluster::forget_connections() {
+  client_ = client::HttpClient::for_forwarding(executor_, members_, random_number());
 }
 
 void Cluster::prefer(std::vector<std::string> voters) {

@@ -28,6 +28,9 @@ class Cluster {
   static client::HttpTerms terms(std::chrono::milliseconds within = member_within);
   asio::awaitable<client::HttpClient::Outcome> call(client::HttpCall call, client::HttpTerms terms);
 
+  // Later calls open new connections, while the calls in flight keep theirs.
+  void forget_connections();
+
   // The announcer calls this whenever the leader has renewed the host.
   void note_usable() { usable_at_ = std::chrono::steady_clock::now(); }
   // Returns when a call that began at this time has gone too long without a usable member.
@@ -41,7 +44,8 @@ class Cluster {
 
  private:
   client::Members members_;
-  const std::shared_ptr<client::HttpClient> client_;
+  const asio::any_io_executor executor_;
+  std::shared_ptr<client::HttpClient> client_;
   std::chrono::steady_clock::time_point usable_at_;
 };
 

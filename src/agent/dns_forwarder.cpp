@@ -3,6 +3,7 @@
 #include <chrono>
 #include <utility>
 
+#include "agent/event.hpp"
 #include "api/dns/http_front_end.hpp"
 #include "api/dns/limits.hpp"
 #include "api/dns/tcp_session.hpp"
@@ -49,9 +50,9 @@ asio::awaitable<std::optional<std::string>> DnsForwarder::respond(dns::Request r
 
 asio::awaitable<std::string> DnsForwarder::ask_members(dns::Request request) {
   client::HttpTerms terms = Cluster::terms(forwarded_within);
-  const client::Cancellation granted;
-  const auto connection = connections_.acquire(1, [granted] { granted.cancel(); });
-  if (connection.is_waiting()) co_await client::pause_for(forwarded_within, granted);
+  const Event granted;
+  const auto connection = connections_.acquire(1, [granted] { granted.set(); });
+  if (connection.is_waiting()) co_await granted.wait_for(forwarded_within);
   if (!connection) co_return std::string();
   // A member that is behind refuses what another one can answer. If all refuse, the name is outside the zone.
   terms.is_unsupported = [](const client::MemberResponse& response) {

@@ -6,10 +6,12 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "agent/event.hpp"
 #include "api/consul/json_fields.hpp"
 #include "base/ascii.hpp"
 #include "base/parse_integer.hpp"
 #include "client/attempts.hpp"
+#include "client/leaderless_calls.hpp"
 
 namespace bellwether::agent {
 namespace {
@@ -24,11 +26,6 @@ bool is_renewal(const client::HttpCall& call) { return call.target.starts_with("
 
 bool may_repeat(const client::HttpCall& call) { return call.method == "GET" || is_renewal(call); }
 
-bool needs_leader(const client::HttpCall& call) {
-  const bool is_stale = without_parameters(call.target, {"stale"}) != without_parameters(call.target, {});
-  return call.method != "GET" || !(is_stale || call.target.starts_with("/v1/status/"));
-}
-
 http::Response response_to_failure(client::HttpFailure failed, bool is_write) {
   if (is_write && failed.is_in_doubt) {
     return consul::refuse(504, "the write may or may not have been carried out: " + failed.error.what +
@@ -36,6 +33,15 @@ http::Response response_to_failure(client::HttpFailure failed, bool is_write) {
   }
   if (failed.last && failed.last->status == 429) return response_for_caller(*std::move(failed.last));
   return no_leader(failed.error.what);
+}
+
+// Returns a value that is no object if the body of session/create is invalid.
+nlohmann::json session_in(const std::string& body) {
+  // No session needs more, and a longer body would hold up the I/O thread.
+  constexpr std::size_t parsed_bytes_max = 64UL * 1024;
+  nlohmann::json object;
+  if (body.size() > parsed_bytes_max || consul::parse_body(body.empty() ? "{}" : body, object)) return {};
+  return object;
 }
 
 bool has_changed_since(const client::MemberResponse& response, Revision known) {
@@ -61,12 +67,8 @@ std::string without_parameters(std::string_view target, std::initializer_list<st
 }
 
 std::string with_default_node(std::string body, const std::string& host_name) {
-  // No session needs more, and a longer body would hold up the I/O thread.
-  constexpr std::size_t parsed_bytes_max = 64UL * 1024;
-  nlohmann::json object;
-  if (body.size() > parsed_bytes_max || consul::parse_body(body.empty() ? "{}" : body, object) ||
-      !object.is_object())
-    return body;
+  nlohmann::json object = session_in(body);
+  if (!object.is_object()) return body;
   for (const nlohmann::json* node = consul::field_of(object, "Node"); node != nullptr;
        node = consul::field_of(object, "Node")) {
     if (*node != "") return body;
@@ -75,6 +77,12 @@ std::string with_default_node(std::string body, const std::string& host_name) {
   }
   object["Node"] = host_name;
   return object.dump();
+}
+
+bool may_end_with_host(const std::string& body, const std::string& host_name) {
+  const nlohmann::json session = session_in(body);
+  const auto ttl = consul::milliseconds_in(consul::text_of(session, "TTL"));
+  return http::is_same_word(consul::text_of(session, "Node"), host_name) && (!ttl || ttl->count() == 0);
 }
 
 http::Response response_for_caller(client::HttpAnswer answer) {
@@ -122,12 +130,12 @@ asio::awaitable<client::HttpClient::Outcome> Forwarder::call_in_turn(client::Htt
                                                                      client::Cancellation cancellation) {
   using std::chrono::steady_clock;
   const auto began = steady_clock::now();
-  const client::Cancellation woken;
-  const client::Cancellation::Hook hook(cancellation, [woken] { woken.cancel(); });
-  transport::Semaphore& turns = needs_leader(call) ? turns_ : leaderless_turns_;
-  const auto turn = is_renewal(call) ? turns.force(0) : turns.acquire(1, [woken] { woken.cancel(); });
-  while (turn.is_waiting() && !woken.is_cancelled() && steady_clock::now() < cluster_.deadline_of(began))
-    co_await client::pause_for(cluster_.deadline_of(began) - steady_clock::now(), woken);
+  const Event woken;
+  const client::Cancellation::Hook hook(cancellation, [woken] { woken.set(); });
+  transport::Semaphore& turns = client::needs_leader(call) ? turns_ : leaderless_turns_;
+  const auto turn = is_renewal(call) ? turns.force(0) : turns.acquire(1, [woken] { woken.set(); });
+  while (turn.is_waiting() && !woken.is_set() && steady_clock::now() < cluster_.deadline_of(began))
+    co_await woken.wait_for(cluster_.deadline_of(began) - steady_clock::now());
   client::HttpTerms terms = Cluster::terms();
   // A call without a turn fails at once.
   terms.until = turn ? cluster_.deadline_of(began) + client::time_to_send(call.body.size()) : began;

@@ -23,6 +23,8 @@ http::Response no_leader(const std::string& why);
 std::string without_parameters(std::string_view target, std::initializer_list<std::string_view> names);
 // Returns the body of session/create with the host as its Node, unless it names one. An invalid body stays as it is.
 std::string with_default_node(std::string body, const std::string& host_name);
+// Returns true if that body opens a session at this host without a TTL.
+bool may_end_with_host(const std::string& body, const std::string& host_name);
 // Returns the member's status, body and headers, except those that describe the connection.
 http::Response response_for_caller(client::HttpAnswer answer);
 

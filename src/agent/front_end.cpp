@@ -9,6 +9,7 @@
 #include "api/consul/not_built.hpp"
 #include "base/printable.hpp"
 #include "transport/coroutine.hpp"
+#include "transport/credential_problems.hpp"
 
 namespace bellwether::agent {
 namespace {
@@ -51,15 +52,28 @@ consul::Waiting waiting_of(const http::Request& request) {
   return waiting != nullptr && is_read ? *waiting : consul::Waiting();
 }
 
+http::Response refuse_session(const HostProblem& obstacle) {
+  if (!is_refusal(obstacle.reason)) return no_leader(obstacle.what);
+  return consul::refuse(500, "Missing node registration: " + obstacle.what);
+}
+
+// The cluster may refuse the default token only because its successor is unreadable.
+FrontEnd::OnResponse naming_unusable_file(const std::string& path, FrontEnd::OnResponse done) {
+  return [&path, done = std::move(done)](http::Response response) {
+    if (response.status == 403) response.body += transport::CredentialProblems::of_process().remark(path);
+    done(std::move(response));
+  };
+}
+
 }  // namespace
 
 FrontEnd::FrontEnd(const Options& options, service::Service& service, const LocalStore& store,
-                   Cluster& cluster, Announcer& announcer)
+                   Cluster& cluster, Announcer& announcer, Tokens& tokens)
     : options_(options),
       store_(store),
       announcer_(announcer),
       local_(service, {}, dns_address_of(options)),
-      tokens_(options, cluster),
+      tokens_(tokens),
       forwarder_(cluster) {}
 
 Subscription FrontEnd::answer(const http::Request& request, asio::any_io_executor executor, OnResponse done) {
@@ -77,7 +91,12 @@ Subscription FrontEnd::answer(const http::Request& request, asio::any_io_executo
   }
   if (refusal) return done(*std::move(refusal)), nullptr;
 
-  Call call{request, token.value_or(""), waiting_of(request), {}, {}, std::move(done)};
+  Call call{request, token.value_or(""), false, waiting_of(request), {}, {}, std::move(done)};
+  if (call.token.empty() && !tokens_.default_token().empty()) {
+    call.token = tokens_.default_token();
+    call.has_default_token = true;
+    call.done = naming_unusable_file(options_.default_token_file, std::move(call.done));
+  }
   const auto query = call.waiting.index > 0 ? std::make_shared<Query>() : nullptr;
   call.query = query;
   if (query) call.cancellation = query->cancellation;
@@ -91,9 +110,11 @@ asio::awaitable<void> FrontEnd::answer_locally(Call call) {
   auto grant = co_await tokens_.grant_of(std::move(call.token));
   if (!grant) co_return call.done(std::move(grant.error()));
   call.request.grant = *std::move(grant);
-  if (consul::AgentCalls::has(http::target_of(call.request).path)) {
-    call.done = [this, executor, done = std::move(call.done)](http::Response response) {
-      transport::start_coroutine(executor, respond_when_announced(std::move(response), done));
+  if (const std::string_view path = http::target_of(call.request).path; consul::AgentCalls::has(path)) {
+    const bool is_registration = path == "/v1/agent/service/register" || path == "/v1/agent/check/register";
+    call.done = [this, executor, is_registration, done = std::move(call.done)](http::Response response) {
+      transport::start_coroutine(executor,
+                                 respond_when_announced(std::move(response), is_registration, done));
     };
   }
   local_.set_ttl_min(std::chrono::milliseconds(store_.notes().session_ttl_min_ms));
@@ -101,8 +122,13 @@ asio::awaitable<void> FrontEnd::answer_locally(Call call) {
   if (const auto query = call.query.lock()) query->local = std::move(waiting);
 }
 
-asio::awaitable<void> FrontEnd::respond_when_announced(http::Response response, OnResponse done) {
+asio::awaitable<void> FrontEnd::respond_when_announced(http::Response response, bool is_registration,
+                                                       OnResponse done) {
   if (response.status == 200) co_await announcer_.until_announced(change_announced_within);
+  if (const std::string why = announcer_.why_name_is_taken();
+      response.status == 200 && is_registration && !why.empty())
+    response =
+        consul::refuse(500, "the agent keeps this registration, but the cluster does not list it: " + why);
   done(std::move(response));
 }
 
@@ -119,9 +145,19 @@ asio::awaitable<void> FrontEnd::forward(Call call) {
   if (target.path == "/v1/session/create") {
     forwarded.body = with_default_node(std::move(forwarded.body), options_.node_name);
     // A program that starts with its agent would otherwise find its host missing.
-    co_await announcer_.until_announced(Cluster::member_within);
+    if (!may_end_with_host(forwarded.body, options_.node_name)) {
+      co_await announcer_.until_announced(Cluster::member_within);
+    } else if (const auto obstacle = co_await announcer_.until_sessions_allowed(Cluster::member_within)) {
+      co_return call.done(refuse_session(*obstacle));
+    }
   }
-  call.done(co_await forwarder_.forward(std::move(forwarded), call.waiting, call.cancellation));
+  FormerTokens::Send send = [this, &call](client::HttpCall next) {
+    return forwarder_.forward(std::move(next), call.waiting, call.cancellation);
+  };
+  auto sending = call.has_default_token && !tokens_.former().is_empty()
+                     ? tokens_.former().forward(std::move(forwarded), std::move(send))
+                     : send(std::move(forwarded));
+  call.done(co_await std::move(sending));
 }
 
 }  // namespace bellwether::agent

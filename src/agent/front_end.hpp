@@ -21,7 +21,7 @@ class FrontEnd : public http::FrontEnd {
  public:
   // The arguments outlive the executor's work.
   FrontEnd(const Options& options, service::Service& service, const LocalStore& store, Cluster& cluster,
-           Announcer& announcer);
+           Announcer& announcer, Tokens& tokens);
 
   // The HTTP server keeps only the two probes for itself.
   bool has(std::string_view path) const override { return path != "/healthz" && path != "/readyz"; }
@@ -43,6 +43,7 @@ class FrontEnd : public http::FrontEnd {
   struct Call {
     http::Request request;
     std::string token;
+    bool has_default_token = false;
     consul::Waiting waiting;
     std::weak_ptr<Query> query;
     client::Cancellation cancellation;
@@ -50,14 +51,15 @@ class FrontEnd : public http::FrontEnd {
   };
 
   asio::awaitable<void> answer_locally(Call call);
-  asio::awaitable<void> respond_when_announced(http::Response response, OnResponse done);
+  asio::awaitable<void> respond_when_announced(http::Response response, bool is_registration,
+                                               OnResponse done);
   asio::awaitable<void> forward(Call call);
 
   const Options& options_;
   const LocalStore& store_;
   Announcer& announcer_;
   consul::FrontEnd local_;
-  Tokens tokens_;
+  Tokens& tokens_;
   Forwarder forwarder_;
 };
 

@@ -46,25 +46,6 @@ bool changes_definition(const state::Store& before, const state::Store& after) {
   return does;
 }
 
-// One registration that the members refuse would keep all later changes of the host from them. So the members' own
-// reader judges it here.
-std::optional<ErrorAnswer> refuse_as_member(std::vector<catalog::Instance> instances) {
-  for (catalog::Instance& instance : instances) {
-    for (catalog::CheckState& state : instance.states) state.finding.output.clear();
-  }
-  const std::string body = consul::host_json("any", instances);
-  if (body.size() > definitions_bytes_max) {
-    return refusal(
-        ErrorCode::too_large,
-        "the services of this host would have more than " + std::to_string(definitions_bytes_max) + " bytes",
-        "deregister some, or shorten their tags and metadata");
-  }
-  const auto read = consul::read_host(body);
-  const auto* complaint = std::get_if<http::Response>(&read);
-  if (complaint == nullptr) return std::nullopt;
-  return refusal(ErrorCode::refused, complaint->body.substr(0, complaint->body.find_last_not_of('\n') + 1));
-}
-
 std::map<std::string, std::uint64_t> deadlines_by_check(
     const std::vector<catalog::Instance>& instances, const std::map<SessionId, std::uint64_t>& by_session) {
   std::map<std::string, std::uint64_t> deadlines_ms;
@@ -89,9 +70,27 @@ std::vector<catalog::Instance> instances_in(const state::Store& store) {
   return instances;
 }
 
+std::optional<ErrorAnswer> refuse_as_member(std::vector<catalog::Instance> instances) {
+  for (catalog::Instance& instance : instances) {
+    for (catalog::CheckState& state : instance.states) state.finding.output.clear();
+  }
+  const std::string body = consul::host_json("any", instances);
+  if (body.size() > definitions_bytes_max) {
+    return refusal(
+        ErrorCode::too_large,
+        "the services of this host would have more than " + std::to_string(definitions_bytes_max) + " bytes",
+        "deregister some, or shorten their tags and metadata");
+  }
+  const auto read = consul::read_host(body);
+  const auto* complaint = std::get_if<http::Response>(&read);
+  if (complaint == nullptr) return std::nullopt;
+  return refusal(ErrorCode::refused, complaint->body.substr(0, complaint->body.find_last_not_of('\n') + 1));
+}
+
 LocalStore::LocalStore(Surroundings surroundings, SavedState saved)
     : surroundings_(std::move(surroundings)),
       notes_(std::move(saved.notes)),
+      saved_notes_(notes_),
       boot_id_(std::move(saved.boot_id)) {
   for (catalog::Instance& instance : saved.instances) restore(std::move(instance), saved.deadlines_ms);
 }
@@ -185,7 +184,11 @@ void LocalStore::pump() {
 void LocalStore::commit(const state::Store& next, const Outcome& outcome) {
   is_committing_ = true;
   write(next, true, [this, next, outcome](const Written& written) {
-    written ? finish(next, outcome) : refuse(next, written.error());
+    if (written) {
+      finish(next, outcome);
+    } else {
+      refuse(next, written.error());
+    }
     is_committing_ = false;
   });
 }
@@ -248,11 +251,16 @@ void LocalStore::write(const state::Store& store, bool checks, std::function<voi
                                   "the agent cannot save its services: " + written.error().what,
                                   "Until its disk takes the file, checks go on but registrations fail"));
   };
-  surroundings_.disk.put_aside(std::move(work), [this, done = std::move(done)](const Written& written) {
-    done(written);
-    is_writing_ = false;
-    pump();
-  });
+  surroundings_.disk.put_aside(std::move(work),
+                               [this, notes = notes_, done = std::move(done)](const Written& written) {
+                                 if (written) {
+                                   saved_notes_ = notes;
+                                   std::exchange(next_save_, {}).set();
+                                 }
+                                 done(written);
+                                 is_writing_ = false;
+                                 pump();
+                               });
 }
 
 }  // namespace bellwether::agent

@@ -16,6 +16,7 @@
 #include <string>
 #include <vector>
 
+#include "agent/event.hpp"
 #include "agent/state_file.hpp"
 #include "service/store_service.hpp"
 #include "storage/files/folder.hpp"
@@ -24,6 +25,10 @@ namespace bellwether::agent {
 
 // Returns all instances of an agent's store.
 std::vector<catalog::Instance> instances_in(const state::Store& store);
+
+// One registration that the members refuse would keep all later changes of the host from them. So this function lets the
+// members' own reader judge the host. It returns nullopt if they would accept it.
+std::optional<ErrorAnswer> refuse_as_member(std::vector<catalog::Instance> instances);
 
 class LocalStore : public service::StoreService {
  public:
@@ -41,6 +46,10 @@ class LocalStore : public service::StoreService {
   LocalStore(Surroundings surroundings, SavedState saved);
 
   const Notes& notes() const { return notes_; }
+  // Returns the notes that the file had when it was last written.
+  const Notes& saved_notes() const { return saved_notes_; }
+  // Returns an event that is set when the file has been written again.
+  const Event& next_save() const { return next_save_; }
   void set_notes(Notes notes);
   // Returns a number that grows with each change of a service or a status.
   Revision version() const;
@@ -76,6 +85,8 @@ class LocalStore : public service::StoreService {
 
   Surroundings surroundings_;
   Notes notes_;
+  Notes saved_notes_;
+  Event next_save_;
   const std::string boot_id_;
   state::Store store_;
   // A session is missing here once its end is queued.

@@ -53,14 +53,18 @@ void define_host(std::vector<settings::Flag>& flags, GivenFlags& given) {
                    .reader = settings::into_path(options.config_directory)});
   flags.push_back({.names = "--check-hosts",
                    .value = "HOSTS",
-                   .usual = "own",
+                   .usual = "local",
                    .help =
-                       "the hosts that health checks may reach: own (the host that registered the service), "
-                       "any or none",
-                   .reader = settings::into_choice(options.check_hosts, {"own", "any", "none"})});
+                       "the hosts that health checks may reach: own (the host that registered the check), "
+                       "local (any if that host is this one), any or none",
+                   .reader = settings::into_choice(options.check_hosts, {"local", "own", "any", "none"})});
   flags.push_back({.names = "--leave-on-terminate",
                    .help = "SIGTERM removes the host from the catalog, as SIGINT does",
                    .reader = settings::into_switch(options.leave_on_terminate)});
+  flags.push_back({.names = "--validate",
+                   .help = "check the configuration, the tokens and the service files, and exit with 0 or 2",
+                   .reader = settings::into_switch(options.only_validates),
+                   .is_for_command_line_only = true});
 }
 
 void define_access(std::vector<settings::Flag>& flags, GivenFlags& given) {
@@ -82,7 +86,12 @@ void define_access(std::vector<settings::Flag>& flags, GivenFlags& given) {
   // An agent must not hold the cluster's secret.
   for (settings::Flag& flag : settings::login_flags()) {
     flag.excludes.clear();
-    if (flag.names == "--token") flag.help = "the agent's own token, with the permission host=PREFIX";
+    if (flag.names == "--token") {
+      flag.help = "the agent's own token, with the permission host=PREFIX";
+      flag.reader.take = [take = flag.reader.take, &file = given.options.token_file](std::string_view named) {
+        return take(named).and_then([&] { return settings::into_path(file).take(named); });
+      };
+    }
     if (flag.names != "--secret") flags.push_back(std::move(flag));
   }
   const auto take_default_token = [&options = given.options](std::string_view named) {
@@ -204,7 +213,36 @@ Result<void> derive_options(GivenFlags& given, const settings::Environment& envi
   return {};
 }
 
+void note_config_file(GivenFlags& given, const Result<settings::Arguments>& typed,
+                      const settings::Environment& environment) {
+  Options& options = given.options;
+  options.is_config_directory_fixed = typed && value_before_file(*typed, environment, "--config-dir");
+  if (!settings::can_be_read_again(given.config_file)) return;
+  options.config_file = given.config_file;
+  options.config_lines = read_config_lines(given.config_file).value_or(ConfigLines());
+}
+
 }  // namespace
+
+settings::Exit with_advice_on_agent_flags(settings::Exit exit) {
+  for (const std::string_view lead : {"unknown name '", "unknown flag --"}) {
+    const std::size_t at = exit.text.find(lead);
+    if (exit.status == 0 || at == std::string::npos) continue;
+    const std::size_t first = at + lead.size();
+    const std::string name = exit.text.substr(first, exit.text.find_first_of("' ;.,", first) - first);
+    GivenFlags given;
+    const auto is_named = [&](const settings::Flag& flag) {
+      return settings::is_same_name(flag.names, name);
+    };
+    if (std::ranges::none_of(define_command(given).flags, is_named)) continue;
+    const bool is_in_file = lead.ends_with('\'');
+    exit.text.resize(first + name.size() + (is_in_file ? 1 : 0));
+    exit.text += std::string(", which is a flag of the agent. For an agent, add ") +
+                 (is_in_file ? "the line agent = true" : "--agent") + "; see --help\n";
+    break;
+  }
+  return exit;
+}
 
 bool is_asked_for(const std::vector<std::string>& arguments, const settings::Environment& environment) {
   GivenFlags given;
@@ -227,6 +265,7 @@ std::variant<Options, settings::Exit> parse_options(const std::vector<std::strin
   if (outcome.exit) return *std::move(outcome.exit);
   given.options.warnings = std::move(outcome.warnings);
   given.options.has_token = outcome.given.contains("--token");
+  note_config_file(given, settings::parse_arguments(agent, arguments), usable);
   if (const auto derived = derive_options(given, usable); !derived)
     return settings::Exit{node::exit_status::usage,
                           agent.name + ": " + derived.error().what + "; see --help\n"};

@@ -9,6 +9,7 @@
 #include <variant>
 #include <vector>
 
+#include "agent/config_changes.hpp"
 #include "settings/command_line.hpp"
 #include "transport/address.hpp"
 
@@ -27,11 +28,18 @@ struct Options {
   std::string advertise;
   std::filesystem::path data_directory;
   std::string config_directory;
+  // This is true if the command line or a variable sets the directory, and so overrides the configuration file.
+  bool is_config_directory_fixed = false;
+  // The path is empty unless the configuration file can be read again.
+  std::string config_file;
+  ConfigLines config_lines;
+  bool only_validates = false;
   bool has_token = false;
+  std::string token_file;
   std::string default_token_file;
   // This is what that file held at the start.
   std::string default_token;
-  std::string check_hosts = "own";
+  std::string check_hosts = "local";
   bool leave_on_terminate = false;
   std::string log_level = "info";
   std::string log_format = "text";
@@ -41,6 +49,8 @@ struct Options {
 
 // Returns true if the command line, the environment or the configuration file turns --agent on.
 bool is_asked_for(const std::vector<std::string>& arguments, const settings::Environment& environment);
+// Returns a member's complaint about its flags, with advice if the unknown name in it is a flag of the agent.
+settings::Exit with_advice_on_agent_flags(settings::Exit exit);
 // The whole process uses the token of --token from then on.
 std::variant<Options, settings::Exit> parse_options(const std::vector<std::string>& arguments,
                                                     const settings::Environment& environment);

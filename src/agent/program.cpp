@@ -1,21 +1,26 @@
 #include "agent/program.hpp"
 
+#include <algorithm>
 #include <asio/executor_work_guard.hpp>
 #include <asio/io_context.hpp>
 #include <asio/signal_set.hpp>
 #include <csignal>
 #include <cstdlib>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <utility>
 
 #include "agent/dns_forwarder.hpp"
+#include "agent/event.hpp"
+#include "agent/file_services.hpp"
 #include "agent/front_end.hpp"
 #include "agent/host_service.hpp"
-#include "agent/service_files.hpp"
+#include "agent/validation.hpp"
 #include "api/catalog/checker.hpp"
 #include "api/dns/udp_port.hpp"
 #include "api/http/server.hpp"
+#include "base/printable.hpp"
 #include "base/version.hpp"
 #include "client/boot_clock.hpp"
 #include "node/descriptors.hpp"
@@ -29,6 +34,7 @@
 #include "storage/directory/data_directory.hpp"
 #include "storage/files/posix_folder.hpp"
 #include "transport/coroutine.hpp"
+#include "transport/credential_problems.hpp"
 #include "transport/listener.hpp"
 
 namespace bellwether::agent {
@@ -73,8 +79,7 @@ Result<SavedState> load_state(const Options& options, storage::Folder& folder) {
             ". Delete the file and start again. The services of --config-dir return by themselves, and "
             "programs have to register theirs again");
   }
-  const std::string boot_id = read_boot_id();
-  if (std::exchange(saved->boot_id, boot_id) != boot_id || boot_id.empty()) forget_statuses(*saved);
+  enter_boot(*saved, read_boot_id());
   // Other seeds may mean another cluster, while the former one still runs.
   if (std::exchange(saved->notes.seeds, options.seeds) != options.seeds) saved->notes.members.clear();
   return saved;
@@ -88,7 +93,9 @@ class Program {
                std::move(saved)),
         service_(options, store_, [this] { return announcer_.readiness(); }),
         cluster_(io_.get_executor(), options.seeds, store_.notes().members),
-        announcer_(options, store_, cluster_) {}
+        announcer_(options, store_, cluster_),
+        tokens_(options, cluster_, workers_),
+        files_(service_, store_, announcer_) {}
 
   // This function ends the process.
   void run() {
@@ -96,7 +103,7 @@ class Program {
     signals_.add(SIGTERM);
     signals_.add(SIGHUP);
     if (const Result<void> opened = listen(); !opened) end(node::exit_status::failed, opened.error().what);
-    load_files([this](const Result<void>& loaded) {
+    files_.load_at_start(options_.config_directory, [this](const Result<void>& loaded) {
       if (!loaded && loaded.error().code == std::errc::invalid_argument)
         end(node::exit_status::usage, loaded.error().what);
       if (!loaded) log::error(loaded.error().what);
@@ -116,7 +123,8 @@ class Program {
     if (!listener) return tl::unexpected(listener.error());
     listener_ = *std::move(listener);
     listener_->speak_http(std::make_shared<http::Server>(
-        service_, limits, std::make_shared<FrontEnd>(options_, service_, store_, cluster_, announcer_)));
+        service_, limits,
+        std::make_shared<FrontEnd>(options_, service_, store_, cluster_, announcer_, tokens_)));
     if (options_.dns_port == 0) return {};
     const auto dns = std::make_shared<DnsForwarder>(cluster_);
     listener_->speak_dns(dns);
@@ -145,70 +153,73 @@ class Program {
     checker_->start();
     listener_->start();
     transport::start_coroutine(io_.get_executor(), keep_time());
+    transport::start_coroutine(io_.get_executor(), tokens_.watch_files());
+    transport::start_coroutine(io_.get_executor(), tokens_.watch_former_tokens());
     transport::start_coroutine(io_.get_executor(), announcer_.run(),
                                [this](const std::exception_ptr& exception) {
                                  transport::rethrow_if_any(exception);
                                  has_announcer_ended_ = true;
                                });
     watch_signals();
-    manager_.ready([this] {
-      const service::Service::Check host = announcer_.readiness();
-      return "agent of " + options_.node_name + (host.passed ? "" : ": " + host.what);
-    });
+    manager_.ready([this] { return status_line(); });
   }
 
   asio::awaitable<void> keep_time() {
-    const client::Cancellation never;
     while (true) {
       store_.tick();
-      co_await client::pause_for(store_tick, never);
+      co_await pause_for(store_tick);
     }
   }
 
-  // The error is invalid_argument if the files are at fault.
-  void load_files(std::function<void(const Result<void>&)> done) {
-    const auto read = [directory = options_.config_directory] {
-      return directory.empty() ? Result<ServiceFiles>() : read_service_files(directory);
-    };
-    workers_.put_aside(read, [this, done = std::move(done)](Result<ServiceFiles> files) {
-      if (!files) return done(failure(std::errc::invalid_argument, files.error().what));
-      for (const std::string& warning : files->warnings) log::warn(warning);
-      define_services(*std::move(files), done);
-    });
+  // The line keeps a failed reload until one succeeds, because the next start would fail for the same reason.
+  std::string status_line() const {
+    const service::Service::Check host = announcer_.readiness();
+    std::string line = "agent of " + options_.node_name + (host.passed ? "" : ": " + host.what);
+    for (const std::string& note : {failed_reload_, files_.flaw(), pending_restart_}) {
+      if (!note.empty()) line += "; " + note;
+    }
+    line += transport::CredentialProblems::of_process().remark();
+    std::ranges::replace(line, '\n', ' ');
+    return line;
   }
 
-  void define_services(ServiceFiles files, std::function<void(const Result<void>&)> done) {
-    const catalog::Registry::CheckIds former = store_.notes().from_files;
-    const catalog::Registry::CheckIds present = files.check_ids();
-    // Whichever state file a crash leaves has to know all its services that came from files.
-    catalog::Registry::CheckIds both = former;
-    for (const auto& [id, checks] : present) both[id].insert(both[id].end(), checks.begin(), checks.end());
-    note_services_from_files(std::move(both));
-    auto finish = [this, former, present, done = std::move(done)](const auto& defined) {
-      note_services_from_files(defined ? present : former);
-      if (defined) return done({});
-      done(failure(
-          defined.error().code == ErrorCode::disk_full ? std::errc::io_error : std::errc::invalid_argument,
-          "the services of --config-dir cannot be registered: " + defined.error().message));
-    };
-    registry_.redefine(std::move(files.services), former, {.bytes = files.bytes}, std::move(finish));
-  }
-
-  void note_services_from_files(catalog::Registry::CheckIds ids) {
-    Notes notes = store_.notes();
-    notes.from_files = std::move(ids);
-    store_.set_notes(std::move(notes));
+  // Returns the directory of service files that the configuration names by now.
+  Result<std::string> read_config_again() {
+    if (options_.config_file.empty()) return options_.config_directory;
+    const Result<ConfigLines> lines = read_config_lines(options_.config_file);
+    if (!lines) return tl::unexpected(lines.error());
+    pending_restart_.clear();
+    for (const std::string& name : changed_names(options_.config_lines, *lines)) {
+      if (settings::is_same_name("config-dir", name)) continue;
+      pending_restart_ +=
+          pending_restart_.empty() ? "these changes in " + options_.config_file + " need a restart: " : ", ";
+      pending_restart_ += printable(name);
+    }
+    log::info("read " + options_.config_file);
+    if (!pending_restart_.empty()) log::warn(pending_restart_);
+    return options_.is_config_directory_fixed ? options_.config_directory : config_directory_in(*lines);
   }
 
   // A signal that comes during a reload causes one more, because the files may have changed since they were read.
   void reload() {
     if (++reloads_wanted_ > 1) return;
-    load_files([this](const Result<void>& loaded) {
-      if (!loaded) log::error(loaded.error().what + "; the services stay as they were");
-      if (loaded)
-        log::info("read " + std::to_string(store_.notes().from_files.size()) + " services from --config-dir");
-      if (std::exchange(reloads_wanted_, 0) > 1) reload();
-    });
+    tokens_.read_files();
+    if (const std::string remark = transport::CredentialProblems::of_process().remark(); !remark.empty())
+      log::warn("a token's file cannot be used" + remark);
+    const Result<std::string> directory = read_config_again();
+    if (!directory) return finish_reload({}, tl::unexpected(directory.error()));
+    files_.load(*directory, std::bind_front(&Program::finish_reload, this, *directory));
+  }
+
+  void finish_reload(const std::string& directory, const Result<void>& loaded) {
+    failed_reload_ = loaded ? "" : "the last reload has failed: " + loaded.error().what;
+    if (loaded) {
+      log::info("read " + std::to_string(store_.notes().from_files.size()) + " services from --config-dir" +
+                (directory.empty() ? ", which is not set" : " " + directory));
+    } else {
+      log::error(loaded.error().what + "; the services stay as they were");
+    }
+    if (std::exchange(reloads_wanted_, 0) > 1) reload();
   }
 
   void watch_signals() {
@@ -217,7 +228,7 @@ class Program {
       watch_signals();
       if (signal == SIGHUP) {
         log::reopen();
-        if (!options_.config_directory.empty() && !is_stopping_) reload();
+        if (!is_stopping_) reload();
       } else if (std::exchange(is_stopping_, true)) {
         log::fatal("a second signal: stopped at once");
         std::_Exit(node::exit_status::failed);
@@ -231,11 +242,10 @@ class Program {
     manager_.stopping();
     listener_->stop();
     announcer_.stop(leaves);
-    const client::Cancellation never;
     const auto began = transport::Clock::now();
     while ((leaves && !has_announcer_ended_ && transport::Clock::now() < began + left_within) ||
            (!store_.is_settled() && transport::Clock::now() < began + saved_within))
-      co_await client::pause_for(stop_polled_every, never);
+      co_await pause_for(stop_polled_every);
     log::info("the agent has stopped");
     end(node::exit_status::done, {});
   }
@@ -259,13 +269,16 @@ class Program {
   node::Workers workers_{io_, 1};
   LocalStore store_;
   HostService service_;
-  catalog::Registry registry_{service_};
   Cluster cluster_;
   Announcer announcer_;
+  Tokens tokens_;
+  FileServices files_;
   PacketRefuser packets_;
   std::unique_ptr<transport::Listener> listener_;
   std::shared_ptr<catalog::Checker> checker_;
   int reloads_wanted_ = 0;
+  std::string failed_reload_;
+  std::string pending_restart_;
   bool is_stopping_ = false;
   bool has_announcer_ended_ = false;
 };
@@ -291,6 +304,7 @@ Result<void> refuse_directory_of_member(const std::filesystem::path& directory) 
 }  // namespace
 
 int run(const Options& options) {
+  if (options.only_validates) return settings::print_exit(validate(options));
   const auto directory = settings::check_data_owner(options.data_directory)
                              .and_then([&] { return refuse_directory_of_member(options.data_directory); })
                              .and_then([&] { return storage::DataDirectory::open(options.data_directory); });
@@ -302,6 +316,7 @@ int run(const Options& options) {
       !started)
     return refuse_to_run(options, started.error());
   for (const std::string& warning : options.warnings) log::warn(warning);
+  transport::CredentialProblems::of_process().warn_by([](const std::string& text) { log::warn(text); });
   Program(options, folder, *std::move(saved)).run();
   return node::exit_status::failed;
 }

@@ -13,6 +13,7 @@
 #include "api/consul/registration.hpp"
 #include "base/json_bounds.hpp"
 #include "base/printable.hpp"
+#include "settings/config_file.hpp"
 #include "settings/credentials.hpp"
 #include "settings/plain_text.hpp"
 
@@ -105,6 +106,8 @@ std::string why_unknown(const nlohmann::json& service) {
 }
 
 Result<nlohmann::json> parse_service_file(const std::string& path, const std::string& text) try {
+  if (settings::is_utf16(text))
+    return invalid_file(path, "the file is in UTF-16, which Windows also calls Unicode: save it as UTF-8");
   if (excess_of(text, {.depth_max = consul::body_depth_max, .values_max = JsonBounds::any}) !=
       JsonExcess::none)
     return invalid_file(path, "the JSON is nested too deeply");
@@ -116,20 +119,36 @@ Result<nlohmann::json> parse_service_file(const std::string& path, const std::st
   return invalid_file(path, "the file is not JSON in UTF-8: " + printable(what.substr(what.find(' ') + 1)));
 }
 
+std::string reason_in(const http::Response& refusal) {
+  return printable(refusal.body.substr(0, refusal.body.find_last_not_of('\n') + 1));
+}
+
+// Consul takes one object or a list under each key.
+nlohmann::json list_of(const nlohmann::json& value) {
+  if (value.is_array()) return value;
+  return value.is_null() ? nlohmann::json::array() : nlohmann::json::array({value});
+}
+
+// The checks of a file may reach what those of a program on this host may.
+constexpr const char* client_of_files = "127.0.0.1";
+
 class FileReader {
  public:
-  Result<void> read(const std::string& path) {
-    const auto text = settings::read_small_file(path, service_file_bytes_max);
-    if (!text) return tl::unexpected(text.error());
-    files_.bytes += text->size();
+  explicit FileReader(TopLevelChecks top_level) : top_level_(top_level) {}
+
+  Result<void> read(const std::string& path, const std::string& text) {
+    files_.bytes += text.size();
     // Template tools leave empty files.
-    if (text->find_first_not_of(" \t\r\n") == std::string::npos) return {};
-    const auto object = parse_service_file(path, *text);
+    if (text.find_first_not_of(" \t\r\n") == std::string::npos) return {};
+    const auto object = parse_service_file(path, text);
     if (!object) return tl::unexpected(object.error());
     for (const auto& [key, value] : object->items()) {
-      if (field_key(key) != "service" && field_key(key) != "services") {
+      const std::string kind = field_key(key);
+      if (kind == "check" || kind == "checks") {
+        for (const nlohmann::json& check : list_of(value)) add_top_level_check(path, check);
+      } else if (kind != "service" && kind != "services") {
         warn(path + ": " + settings::in_quotes(key) +
-             " is ignored, because the agent reads only service and services");
+             " is ignored, because the agent reads only services and checks");
       } else if (auto added = add_all(path, value); !added) {
         return added;
       }
@@ -140,27 +159,85 @@ class FileReader {
   void warn(std::string text) { files_.warnings.push_back(std::move(text)); }
 
   Result<ServiceFiles> finish() {
-    std::map<std::string, std::string> file_of_check;
-    for (auto& [id, defined] : by_id_) {
-      auto& [path, definition] = defined;
+    for (const auto& [id, defined] : by_id_) {
+      const auto& [path, definition] = defined;
       for (const auto& check : definition.checks) {
-        const auto [first, is_new] = file_of_check.emplace(check.check.id, path);
+        const auto [first, is_new] = file_of_check_.emplace(check.check.id, path);
         if (check.check.id == catalog::host_check_id)
           return invalid_file(path, "the check id serfHealth is reserved");
         if (is_new) continue;
         return invalid_file(path, "the check id " + printable(first->first) + " is used twice" +
                                       (first->second == path ? "" : ", also in " + first->second));
       }
-      files_.services.push_back(std::move(definition));
+    }
+    for (auto& [where, registration] : top_level_checks_) attach(where, std::move(registration));
+    for (auto& [id, defined] : by_id_) {
+      catalog::Registry::Definition& definition = defined.second;
+      if (!definition.service.name.empty() || !definition.checks.empty())
+        files_.services.push_back(std::move(definition));
     }
     return std::move(files_);
   }
 
  private:
-  // Consul takes one object or a list under either key.
+  void note_flaw(const std::string& where, const std::string& why) {
+    files_.flaws.push_back(where + ": " + why);
+  }
+
+  void add_top_level_check(const std::string& path, nlohmann::json check) {
+    if (top_level_ == TopLevelChecks::ignored || check.empty()) return;
+    if (!check.is_object()) return note_flaw(path, "a check does not run, because it is not a JSON object");
+    std::string id = consul::text_of(check, "id");
+    if (id.empty()) id = consul::text_of(check, "checkid");
+    const std::string name = consul::text_of(check, "name");
+    // In a file, Consul needs only one of the id and the name.
+    if (name.empty() && !id.empty()) {
+      std::erase_if(check.get_ref<nlohmann::json::object_t&>(),
+                    [](const auto& field) { return field_key(field.first) == "name"; });
+      check["name"] = id;
+    }
+    const std::string where = path + ", check " + settings::in_quotes(id.empty() ? name : id);
+    if (const std::string unknown = unknown_field_in(check, check_fields); !unknown.empty())
+      note_flaw(where, "there is no field " + unknown);
+    auto read = consul::read_check(check.dump());
+    if (const auto* refusal = std::get_if<http::Response>(&read))
+      return note_flaw(where, "it does not run, so services are offered without it: " + reason_in(*refusal));
+    top_level_checks_.emplace_back(where, std::get<consul::CheckRegistration>(std::move(read)));
+  }
+
+  // As in Consul, a later check replaces one with the same id. But it takes none from another service, which would then
+  // be offered unchecked.
+  void attach(const std::string& where, consul::CheckRegistration registration) {
+    auto& [service_id, added] = registration;
+    catalog::Registry::Definition& owner = by_id_[service_id].second;
+    owner.service.id = service_id;
+    if (owner.service.name.empty() && !service_id.empty())
+      note_flaw(where, "no file defines the service " + settings::in_quotes(service_id) +
+                           ", so the check runs only while a program registers it");
+    added.check.client = client_of_files;
+    const auto has_same_id = [&id = added.check.id](const auto& check) { return check.check.id == id; };
+    if (std::erase_if(owner.checks, has_same_id) > 0) {
+      warn(where + " replaces the check with the same id");
+    } else if (is_taken(added.check.id)) {
+      while (is_taken(added.check.id)) added.check.id += ":" + std::to_string(file_of_check_.size());
+      note_flaw(where, "its id is taken, so it runs as " + settings::in_quotes(added.check.id));
+    }
+    // The host has the check serfHealth, too.
+    const std::size_t checks_max = catalog::Registry::checks_max - (service_id.empty() ? 1 : 0);
+    if (owner.checks.size() >= checks_max)
+      return note_flaw(where, "it does not run, because its service or host has " +
+                                  std::to_string(checks_max) + " checks already");
+    file_of_check_.emplace(added.check.id, where);
+    owner.checks.push_back(std::move(added));
+    files_.has_top_level_checks = true;
+  }
+
+  bool is_taken(const std::string& check_id) const {
+    return check_id == catalog::host_check_id || file_of_check_.contains(check_id);
+  }
+
   Result<void> add_all(const std::string& path, const nlohmann::json& services) {
-    if (!services.is_array()) return services.is_null() ? Result<void>() : add(path, services);
-    for (const nlohmann::json& service : services) {
+    for (const nlohmann::json& service : list_of(services)) {
       if (auto added = add(path, service); !added) return added;
     }
     return {};
@@ -176,8 +253,7 @@ class FileReader {
       warn(where + ": connect is ignored, because there is no service mesh");
     auto read = consul::read_service(service.dump());
     if (const auto* refusal = std::get_if<http::Response>(&read))
-      return invalid_file(where,
-                          printable(refusal->body.substr(0, refusal->body.find_last_not_of('\n') + 1)));
+      return invalid_file(where, reason_in(*refusal));
     auto& definition = std::get<consul::ServiceRegistration>(read);
     if (definition.checks.size() > catalog::Registry::checks_max)
       return invalid_file(
@@ -185,15 +261,17 @@ class FileReader {
     if (definition.service.has_tag_override)
       warn(where +
            ": enable_tag_override has no effect, because the agent restores the tags of its services");
-    // The checks of a file may reach what those of a program on this host may.
-    for (auto& check : definition.checks) check.check.client = "127.0.0.1";
+    for (auto& check : definition.checks) check.check.client = client_of_files;
     auto& defined = by_id_[definition.service.id];
     if (!defined.first.empty()) warn(where + " replaces the service with the same id in " + defined.first);
     defined = {path, std::move(definition)};
     return {};
   }
 
+  const TopLevelChecks top_level_;
   ServiceFiles files_;
+  std::vector<std::pair<std::string, consul::CheckRegistration>> top_level_checks_;
+  std::map<std::string, std::string> file_of_check_;
   std::map<std::string, std::pair<std::string, catalog::Registry::Definition>> by_id_;
 };
 
@@ -202,13 +280,25 @@ class FileReader {
 catalog::Registry::CheckIds ServiceFiles::check_ids() const {
   catalog::Registry::CheckIds ids;
   for (const auto& [service, checks] : services) {
+    if (service.name.empty()) continue;
     std::vector<std::string>& of_service = ids[service.id];
     for (const auto& check : checks) of_service.push_back(check.check.id);
   }
   return ids;
 }
 
-Result<ServiceFiles> read_service_files(const std::filesystem::path& directory) {
+std::vector<catalog::Instance> ServiceFiles::instances() const {
+  std::vector<catalog::Instance> all;
+  for (const auto& [service, checks] : services) {
+    if (service.name.empty() && !service.id.empty()) continue;
+    catalog::Instance& instance = all.emplace_back();
+    instance.service = service;
+    for (const auto& defined : checks) instance.put_check(defined.check, {});
+  }
+  return all;
+}
+
+Result<ServiceFiles> read_service_files(const std::filesystem::path& directory, TopLevelChecks top_level) {
   std::error_code error;
   std::vector<std::filesystem::path> paths;
   for (std::filesystem::directory_iterator entry(directory, error); !error && entry != decltype(entry)();
@@ -217,16 +307,30 @@ Result<ServiceFiles> read_service_files(const std::filesystem::path& directory) 
   if (error)
     return failure(error, "--config-dir " + directory.string() + " cannot be read: " + error.message());
   std::ranges::sort(paths);
-  FileReader reader;
+  FileReader reader(top_level);
   for (const std::filesystem::path& path : paths) {
     // Editors and macOS leave hidden files beside the real ones.
     if (path.filename().string().starts_with('.') || std::filesystem::is_directory(path, error)) continue;
-    if (path.extension() == ".hcl")
+    const std::string extension = settings::lower_case(path.extension().string());
+    if (extension == ".json" && path.extension() != ".json")
+      reader.warn(path.string() +
+                  " is ignored, as in Consul; rename it so that it ends with .json in small letters");
+    if (extension == ".hcl")
       reader.warn(path.string() + " is ignored, because the agent reads no HCL; convert it to JSON");
     if (path.extension() != ".json") continue;
     if (std::filesystem::is_other(path, error))
       return invalid_file(path.string(), "this is not a regular file");
-    if (auto read = reader.read(path.string()); !read) return tl::unexpected(std::move(read.error()));
+    auto read = settings::read_small_file(path.string(), service_file_bytes_max)
+                    .and_then([&](const std::string& text) { return reader.read(path.string(), text); });
+    if (!read) return tl::unexpected(std::move(read.error()));
+  }
+  return reader.finish();
+}
+
+Result<ServiceFiles> read_service_texts(const std::vector<std::pair<std::string, std::string>>& files) {
+  FileReader reader(TopLevelChecks::read);
+  for (const auto& [name, text] : files) {
+    if (auto read = reader.read(name, text); !read) return tl::unexpected(std::move(read.error()));
   }
   return reader.finish();
 }

@@ -49,6 +49,10 @@ std::string encode_state(const SavedState& state) {
                              {"session_ttl_min_ms", notes.session_ttl_min_ms},
                              {"address", notes.address},
                              {"from_files", notes.from_files},
+                             {"announced_name", notes.announced_name},
+                             {"announced_address", notes.announced_address},
+                             {"former_names", notes.former_names},
+                             {"has_rebooted", notes.has_rebooted},
                              {"boot_id", state.boot_id},
                              {"deadlines_ms", state.deadlines_ms},
                              {"instances", std::move(instances)}},
@@ -65,6 +69,11 @@ Result<SavedState> decode_state(std::string_view text) try {
   fields->at("session_ttl_min_ms").get_to(state.notes.session_ttl_min_ms);
   fields->at("address").get_to(state.notes.address);
   fields->at("from_files").get_to(state.notes.from_files);
+  // The first release of the agent wrote none of these four fields, and ignores them.
+  state.notes.announced_name = fields->value("announced_name", "");
+  state.notes.announced_address = fields->value("announced_address", state.notes.address);
+  state.notes.former_names = fields->value("former_names", std::vector<std::string>());
+  state.notes.has_rebooted = fields->value("has_rebooted", false);
   fields->at("boot_id").get_to(state.boot_id);
   fields->at("deadlines_ms").get_to(state.deadlines_ms);
   for (const nlohmann::json& saved : fields->at("instances")) {
@@ -84,6 +93,13 @@ void forget_statuses(SavedState& state) {
       if (instance.service.checks[i].kind != catalog::Check::Kind::maintenance) instance.states[i] = {};
     }
   }
+}
+
+void enter_boot(SavedState& state, const std::string& boot_id) {
+  const std::string former = std::exchange(state.boot_id, boot_id);
+  if (former == boot_id && !boot_id.empty()) return;
+  forget_statuses(state);
+  if (!former.empty() && !boot_id.empty()) state.notes.has_rebooted = true;
 }
 
 std::string read_boot_id() {

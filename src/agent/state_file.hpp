@@ -29,6 +29,13 @@ struct Notes {
   std::string address;
   // The ids of the services that --config-dir has defined, each with the ids of its checks there.
   std::map<std::string, std::vector<std::string>> from_files;
+  // The cluster has last accepted the host under this name and address.
+  std::string announced_name;
+  std::string announced_address;
+  // The host has had these names, and the agent has still to remove them from the catalog.
+  std::vector<std::string> former_names;
+  // The sessions of an earlier boot have still to be ended (AG15).
+  bool has_rebooted = false;
 
   friend bool operator==(const Notes&, const Notes&) = default;
 };
@@ -45,6 +52,9 @@ std::string encode_state(const SavedState& state);
 Result<SavedState> decode_state(std::string_view text);
 // Makes all checks critical, because no program has survived a reboot. Maintenance keeps its reason.
 void forget_statuses(SavedState& state);
+// Takes the state into the present boot, whose id is empty if it is unknown. Statuses count only if the boot is certainly
+// the same, and sessions are ended only if it certainly is not.
+void enter_boot(SavedState& state, const std::string& boot_id);
 // Returns the kernel's random id of this boot, or an empty string.
 std::string read_boot_id();
 

@@ -1,16 +1,18 @@
 #include "agent/tokens.hpp"
 
 #include <algorithm>
-#include <filesystem>
+#include <functional>
 #include <memory>
 #include <nlohmann/json.hpp>
 #include <utility>
 
 #include "access/login_name.hpp"
 #include "access/token.hpp"
+#include "agent/event.hpp"
 #include "agent/forwarder.hpp"
 #include "api/consul/kv_query.hpp"
 #include "api/http/permission.hpp"
+#include "node/report/log.hpp"
 #include "settings/credentials.hpp"
 #include "settings/login_files.hpp"
 
@@ -21,7 +23,7 @@ constexpr std::chrono::seconds trusted_for{30};
 // While no member responds, a known token delays one call by the first time, and is then trusted for the second.
 constexpr std::chrono::seconds confirmed_within{1};
 constexpr std::chrono::seconds unconfirmed_trusted_for{5};
-constexpr std::chrono::seconds default_read_every{1};
+constexpr std::chrono::seconds files_read_every{1};
 
 bool fits_in_header(std::string_view token) {
   return std::ranges::all_of(token, [](char c) { return c > ' ' && c <= '~'; });
@@ -52,18 +54,63 @@ Result<std::string> read_token_file(const std::string& path) {
   return settings::with_file(path, take).map([&token] { return std::move(token); });
 }
 
-std::optional<std::string> Tokens::token_of(const http::Request& request) {
+Tokens::Tokens(const Options& options, Cluster& cluster, service::WorkService& workers)
+    : options_(options),
+      cluster_(cluster),
+      default_token_(options.default_token),
+      is_default_in_regular_file_(settings::can_be_read_again(options.default_token_file)),
+      former_(workers, std::bind_front(&Tokens::name_of, this)) {}
+
+void Tokens::read_files() {
+  settings::check_login_files();
+  if (!is_default_in_regular_file_) return;
+  settings::read_again(options_.default_token_file, [this] {
+    return read_token_file(options_.default_token_file).map([this](const std::string& token) {
+      if (token == default_token_) return;
+      // A provider renews a JWT every few minutes, which is no news.
+      if (!access::is_jwt(token))
+        node::log::info("read a new default token from " + options_.default_token_file);
+      former_.add(std::exchange(default_token_, token));
+    });
+  });
+}
+
+asio::awaitable<void> Tokens::watch_files() {
+  while (true) {
+    co_await pause_for(files_read_every);
+    read_files();
+  }
+}
+
+asio::awaitable<void> Tokens::watch_former_tokens() {
+  const FormerTokens::IsRefused ask = std::bind_front(&Tokens::is_refused, this);
+  while (true) {
+    co_await pause_for(trusted_for);
+    if (former_.is_empty()) continue;
+    co_await former_.forget_superseded(default_token_);
+    co_await former_.forget_refused(ask);
+  }
+}
+
+std::optional<std::string> Tokens::token_of(const http::Request& request) const {
   if (!options_.has_token) return std::string();
   std::string token = http::token_of(request, true);
-  if (!token.empty()) return fits_in_header(token) ? std::optional(std::move(token)) : std::nullopt;
-  std::error_code unreadable;
-  if (Clock::now() >= default_read_again_ &&
-      std::filesystem::is_regular_file(options_.default_token_file, unreadable)) {
-    default_read_again_ = Clock::now() + default_read_every;
-    // A file that is half written changes nothing.
-    default_token_ = read_token_file(options_.default_token_file).value_or(default_token_);
+  return fits_in_header(token) ? std::optional(std::move(token)) : std::nullopt;
+}
+
+// A token contains its name, while the members' rules derive that of a JWT.
+asio::awaitable<std::string> Tokens::name_of(std::string token) {
+  if (!access::is_jwt(token)) {
+    const auto grant = access::grant_in(token).and_then(access::Grant::read);
+    co_return grant ? grant->name() : std::string();
   }
-  return default_token_;
+  const auto grant = co_await grant_of(std::move(token));
+  co_return grant ? "jwt:" + (*grant)->name() : std::string();
+}
+
+asio::awaitable<bool> Tokens::is_refused(std::string token) {
+  const auto grant = co_await grant_of(std::move(token));
+  co_return !grant && grant.error().status == 403;
 }
 
 asio::awaitable<tl::expected<service::GrantPtr, http::Response>> Tokens::grant_of(std::string token) {

@@ -10,6 +10,7 @@
 #include <string>
 
 #include "agent/cluster.hpp"
+#include "agent/former_tokens.hpp"
 #include "agent/options.hpp"
 #include "api/http/response.hpp"
 #include "base/expected.hpp"
@@ -25,11 +26,18 @@ class Tokens {
   static constexpr std::size_t known_max = 1'024;
 
   // The arguments outlive the executor's work.
-  Tokens(const Options& options, Cluster& cluster)
-      : options_(options), cluster_(cluster), default_token_(options.default_token) {}
+  Tokens(const Options& options, Cluster& cluster, service::WorkService& workers);
 
-  // Returns the caller's token, else the default token, else an empty string. Returns nullopt if the caller's cannot be one.
-  std::optional<std::string> token_of(const http::Request& request);
+  // Reads the files of both tokens again. A file that is missing or half written changes nothing.
+  void read_files();
+  // Each of these two runs for ever. The first reads the files, and the second forgets former tokens that are of no use.
+  asio::awaitable<void> watch_files();
+  asio::awaitable<void> watch_former_tokens();
+
+  // Returns the caller's token, or an empty string. Returns nullopt if the caller's cannot be one.
+  std::optional<std::string> token_of(const http::Request& request) const;
+  const std::string& default_token() const { return default_token_; }
+  FormerTokens& former() { return former_; }
   // Returns what the token may do at this host, or the response for its caller. Without --token the grant is null.
   asio::awaitable<tl::expected<service::GrantPtr, http::Response>> grant_of(std::string token);
 
@@ -40,12 +48,15 @@ class Tokens {
     Clock::time_point trusted_until;
   };
 
+  asio::awaitable<std::string> name_of(std::string token);
+  asio::awaitable<bool> is_refused(std::string token);
   void remember(const std::string& token, Known known);
 
   const Options& options_;
   Cluster& cluster_;
   std::string default_token_;
-  Clock::time_point default_read_again_;
+  const bool is_default_in_regular_file_;
+  FormerTokens former_;
   std::map<std::string, Known> known_;
 };
 

@@ -31,12 +31,6 @@ Result<std::string> read_bytes(const std::string& path) {
   return bytes;
 }
 
-// Every second byte of plain letters in UTF-16 is zero, with a byte order mark in front or without.
-bool is_utf16(std::string_view bytes) {
-  if (bytes.starts_with("\xff\xfe") || bytes.starts_with("\xfe\xff")) return true;
-  return bytes.size() >= 2 && (bytes[0] == '\0') != (bytes[1] == '\0');
-}
-
 bool is_utf8(std::string_view text) {
   std::string unused;
   return append_json_text(unused, text);
@@ -83,6 +77,12 @@ Result<FileLine> parse_line(std::string_view line, const std::string& place) {
 }
 
 }  // namespace
+
+// Every second byte of plain letters in UTF-16 is zero, with a byte order mark in front or without.
+bool is_utf16(std::string_view bytes) {
+  if (bytes.starts_with("\xff\xfe") || bytes.starts_with("\xfe\xff")) return true;
+  return bytes.size() >= 2 && (bytes[0] == '\0') != (bytes[1] == '\0');
+}
 
 Result<std::vector<FileLine>> read_config_file(const std::string& path) {
   const auto bytes = read_bytes(path);

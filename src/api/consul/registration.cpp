@@ -14,6 +14,7 @@
 #include "api/consul/not_built.hpp"
 #include "api/consul/service_json.hpp"
 #include "base/json_bounds.hpp"
+#include "base/parse_integer.hpp"
 #include "base/wall_clock.hpp"
 
 namespace bellwether::consul {
@@ -95,8 +96,10 @@ class ObjectReader {
   std::uint64_t number(const char* name, std::uint64_t otherwise) const {
     const Json* value = find(name);
     if (value == nullptr) return otherwise;
-    if (!value->is_number_unsigned()) return complain(std::string(name) + " is not a number"), otherwise;
-    return value->get<std::uint64_t>();
+    if (value->is_number_unsigned()) return value->get<std::uint64_t>();
+    const bool is_quoted = value->is_string() && parse_integer<std::uint64_t>(value->get<std::string>());
+    complain(std::string(name) + " is not a number" + (is_quoted ? ": remove the quotes around it" : ""));
+    return otherwise;
   }
   // "10s", or a number of nanoseconds as Go counts them. Returns 0 if the field is absent.
   std::uint64_t ms(const char* name, milliseconds least) const {

@@ -119,3 +119,35 @@ class AgentFiles(SharedAgentTest):
         self.assertRegex(self.refusal_at_start(self.agent), "(?i)b\\.json.*Args")
         (self.folder / "b.json").unlink()
         self.assertEqual(["replacement"], local_services(self.agent.start().wait_until_ready()))
+
+    def test_top_level_checks_run_also_for_the_service_of_a_program(self) -> None:
+        self.write("a.json", service={"name": "db"}, checks=[
+            {"id": name, "service_id": name, "ttl": "1h"} for name in ("db", "web")])
+        self.agent.start().wait_until_ready()
+        register(self.agent, "web")
+        until(lambda: services_in_catalog(self.member, self.agent) == ["db", "web"], "the cluster has both services")
+        self.assertEqual([], passing_hosts(self.member, "db") + passing_hosts(self.member, "web"))
+
+    def test_a_top_level_check_that_conflicts_with_a_programs_does_not_stop_the_start(self) -> None:
+        register(self.agent.start().wait_until_ready(), "web", Check={"CheckID": "alive", "TTL": "1h"})
+        self.agent.stop()
+        self.write("a.json", service={"name": "db"}, check={"id": "alive", "service_id": "db", "ttl": "1h"})
+        self.assertEqual(["db", "web"], local_services(self.agent.start().wait_until_ready()))
+        until(lambda: "no top-level check runs" in self.agent.said(), "the log says so")
+
+    def test_validate_reports_what_a_start_would_tolerate_and_writes_nothing(self) -> None:
+        self.write("a.json", service={"name": "db"})
+        self.assertEqual(0, self.agent.start(*self.agent.flags, "--validate").wait_for_exit())
+        self.write("b.json", check={"name": "disk", "args": ["true"], "interval": "1s"})
+        self.assertRegex(self.refusal_at_start(self.agent), "b\\.json.*Args")
+        self.assertFalse(self.agent.data.exists())
+        self.assertEqual(["db"], local_services(self.agent.start(*self.agent.flags[:-1]).wait_until_ready()))
+
+    def test_a_reload_applies_a_new_config_dir_and_names_the_lines_that_need_a_restart(self) -> None:
+        configuration = self.agent.directory / "agent.conf"
+        configuration.write_text(f"clusterip = {self.member.address}\n")
+        self.agent.start("--config", configuration).wait_until_ready()
+        self.write("a.json", service={"name": "db"})
+        configuration.write_text(f"config-dir = {self.folder}\nlog-level = debug\nclusterip={self.member.address}\n")
+        self.assertIn("need a restart: log-level\n", self.reload())
+        self.assertEqual(["db"], local_services(self.agent))

@@ -118,6 +118,9 @@ class AgentServices(SharedAgentTest):
         self.assertEqual(503, rival.readiness().status)
         until(lambda: "192.0.2.1 uses the name" in rival.said(), "the log names the other agent")
         self.assert_refused(409, "--node-name", call(self.member, "PUT", f"/v1/hosts/{owner.name}?address=192.0.2.2"))
+        self.assert_refused(500, "uses the name", call(rival, "PUT", "/v1/session/create"))
+        self.assert_refused(500, "uses the name", call(rival, "PUT", REGISTER, {"Name": "db"}))
+        until(lambda: b"192.0.2.2 is refused" in self.cluster.ctl("hosts").stdout, "the list of hosts shows the rival")
         rival.leave()
         self.assertEqual(["web"], services_in_catalog(self.member, owner))
         owner.leave()
@@ -135,6 +138,14 @@ class AgentServices(SharedAgentTest):
                 agent.stop(number)
                 self.assertEqual(stays, agent.name in health_of_hosts(self.member))
                 self.assertEqual(["web"] if stays else [], services_in_catalog(self.member, agent))
+
+    def test_a_renamed_host_leaves_the_catalog_under_its_former_name(self) -> None:
+        agent = self.cluster.add_agent()
+        agent.stop()
+        former, agent.name = agent.name, f"{agent.name}-renamed"
+        agent.own_flags[agent.own_flags.index(former)] = agent.name
+        agent.start().wait_until_ready()
+        until(lambda: list(health_of_hosts(self.member)) == [agent.name], "only the new name is left")
 
     def test_a_host_that_was_deregistered_returns_while_its_agent_runs(self) -> None:
         agent = self.cluster.add_agent()
@@ -185,9 +196,10 @@ class AgentStart(SharedAgentTest):
         self.assertEqual(["web"], local_services(agent.start().wait_until_ready()))
 
     @needs_root
-    def test_after_a_reboot_all_checks_start_critical(self) -> None:
+    def test_after_a_reboot_all_checks_start_critical_and_sessions_without_a_ttl_have_ended(self) -> None:
         agent = self.cluster.add_agent()
         register(agent, "web", Check=ttl_check())
+        bound, timed = session_at(agent), session_at(agent, TTL="1h")
         agent.stop()
         boot_id = agent.directory / "boot_id"
         boot_id.write_text(f"{uuid.uuid4()}\n")
@@ -196,6 +208,11 @@ class AgentStart(SharedAgentTest):
         agent.start().wait_until_ready()
         self.assertEqual({"service:web": "critical"}, local_statuses(agent))
         self.assertEqual([], passing_hosts(self.member, "web"))
+        self.assertEqual({timed}, {bound, timed} & sessions(self.member))
+        later = session_at(agent)
+        agent.kill()
+        agent.start().wait_until_ready()
+        self.assertIn(later, sessions(self.member))
 
     def test_a_damaged_state_file_stops_the_start_with_a_remedy(self) -> None:
         agent = self.cluster.add_agent()

@@ -1,4 +1,5 @@
 """Which token a call through an agent carries, and what the agent's own token allows (AG6 to AG8)."""
+import pathlib
 import time
 
 from agent_case import REGISTER, AgentTest, SharedAgentTest, local_services, needs_dig, register, services_in_catalog
@@ -43,6 +44,17 @@ class AgentTokens(SharedAgentTest):
             self.assertTrue(put(agent, "/v1/kv/apps/a", b"1"))
             self.assert_refused(403, DENIED, call(agent, "PUT", "/v1/kv/apps/a", b"1", billing))
         self.assertTrue(put(agent, f"/v1/kv/billing/a?token={billing}", b"2"))
+
+    def test_a_session_outlives_its_default_token_and_an_unusable_file_is_named(self) -> None:
+        agent = add_agent(self.cluster, self.access, "put=apps/")
+        file = pathlib.Path(agent.flags[-1])
+        session = put(agent, "/v1/session/create", {"TTL": "1h"})["ID"]
+        file.write_text(self.access.token(f"{agent.name}-next", "put=next/"))
+        until(lambda: put(agent, "/v1/kv/next/a", b"1"), "the new token is in use")
+        self.assertTrue(put(agent, f"/v1/kv/apps/lock?acquire={session}"))
+        self.assert_refused(403, DENIED, call(agent, "PUT", "/v1/kv/apps/a", b"1"))
+        file.unlink()
+        until(lambda: file.name in call(agent, "PUT", "/v1/kv/apps/a", b"1").text(), "a refusal names the file")
 
     def test_a_wrong_token_does_not_fall_back_to_the_default(self) -> None:
         agent = add_agent(self.cluster, self.access, "put", "services")

@@ -3,6 +3,8 @@
 
 #include <gtest/gtest.h>
 
+#include "client/leaderless_calls.hpp"
+
 namespace bellwether::agent::forwarder_test {
 namespace {
 
@@ -18,6 +20,21 @@ TEST(Forwarder, GivesASessionItsHostUnlessItNamesANode) {
     EXPECT_EQ(with_default_node(body, "web1"), R"({"Node":"web1"})") << body;
   for (const char* body : {R"({"node":"db1"})", R"({"Node":7})", "[]", "{"})
     EXPECT_EQ(with_default_node(body, "web1"), body);
+}
+
+TEST(Forwarder, RecognisesASessionThatMayEndWithItsHost) {
+  for (const char* body : {R"({"Node":"WEB1"})", R"({"Node":"web1","TTL":"0s"})"})
+    EXPECT_TRUE(may_end_with_host(body, "web1")) << body;
+  for (const char* body : {R"({"Node":"web2"})", R"({"Node":"web1","ttl":"15s"})", "{"})
+    EXPECT_FALSE(may_end_with_host(body, "web1")) << body;
+}
+
+TEST(Forwarder, RecognisesTheCallsThatNeedNoLeader) {
+  for (const char* target : {"/v1/kv/a?stale", "/v1/kv/a?index=1&stale=&wait=1s", "/v1/status/leader"})
+    EXPECT_FALSE(client::needs_leader({.target = target})) << target;
+  for (const char* target : {"/v1/kv/stale", "/v1/kv/a?staler&x=stale", "/v1/kv/a?"})
+    EXPECT_TRUE(client::needs_leader({.target = target})) << target;
+  EXPECT_TRUE(client::needs_leader({.method = "PUT", .target = "/v1/kv/a?stale"}));
 }
 
 TEST(Forwarder, PassesOnTheHeadersThatAreNotAboutTheConnection) {

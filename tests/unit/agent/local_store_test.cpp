@@ -164,6 +164,52 @@ TEST_F(LocalStoreTest, AfterARebootAllChecksAreCritical) {
   EXPECT_THAT(services(), ElementsAre("web--"));
 }
 
+TEST(StateFile, OnlyTwoKnownAndDifferentBootIdsMeanAReboot) {
+  const auto has_rebooted = [](const std::vector<std::string>& boots) {
+    SavedState state;
+    for (const std::string& boot : boots) {
+      enter_boot(state, boot);
+      state = decode_state(encode_state(state)).value();
+    }
+    return state.notes.has_rebooted;
+  };
+  EXPECT_FALSE(has_rebooted({"a", "a"}));
+  EXPECT_FALSE(has_rebooted({"a", ""}));
+  EXPECT_FALSE(has_rebooted({"a", "", "b"}));
+  EXPECT_TRUE(has_rebooted({"a", "b"}));
+  EXPECT_TRUE(has_rebooted({"a", "b", "b"})) << "a restart before the sessions have ended";
+}
+
+// Consul keeps such a service, too, unless a reload has found the file again in between.
+TEST_F(LocalStoreTest, AServiceBelongsToWhoeverHasDefinedItLast) {
+  const catalog::Registry::CheckIds former{{"web", {"service:web"}}};
+  redefine({defined(web)}, {});
+  add(web);
+  start(saved());
+  redefine({}, former);
+  EXPECT_THAT(services(), ElementsAre("web+"));
+  redefine({defined(web)}, {});
+  redefine({}, former);
+  EXPECT_THAT(services(), IsEmpty());
+}
+
+TEST_F(LocalStoreTest, ChecksForTheHostAndForAProgramsServiceComeAndGoAlone) {
+  const auto checks_for = [](const std::string& id) {
+    auto definition = defined(R"({"Name":"any","Check":{"TTL":"1h","CheckID":"of-)" + id + "\"}}");
+    definition.service = {};
+    definition.service.id = id;
+    return definition;
+  };
+  add(web);
+  std::vector<catalog::Instance> instances = instances_in(store->snapshot());
+  withhold_unchecked(instances, {{"web", {"of-web"}}});
+  EXPECT_THAT(instances, IsEmpty());
+  ASSERT_EQ(redefine({checks_for(""), checks_for("web"), checks_for("absent")}, {}), "ok");
+  EXPECT_THAT(services(), ElementsAre("-", "web-+"));
+  ASSERT_EQ(redefine({}, {}), "ok");
+  EXPECT_THAT(services(), ElementsAre("web+"));
+}
+
 TEST_F(LocalStoreTest, EachDamagedByteOfTheFileIsNoticedOrHarmless) {
   add(web);
   const std::string text = encode_state(saved());
