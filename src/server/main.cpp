@@ -76,7 +76,7 @@ int main(int count, char** arguments) {
   if (bellwether::agent::is_asked_for(given, variables)) return run_agent(given, variables);
   auto options = bellwether::node::parse_options(given, variables);
   if (const auto* early = std::get_if<bellwether::node::EarlyExit>(&options))
-    return bellwether::settings::print_exit(*early);
+    return bellwether::settings::print_exit(bellwether::agent::with_advice_on_agent_flags(*early));
   auto& parsed = std::get<bellwether::node::Options>(options);
   bellwether::storage::ScratchDirectory temporary;
   if (const auto made = bellwether::node::use_temporary_data(parsed, temporary); !made)
