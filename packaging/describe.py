@@ -227,7 +227,11 @@ def main():
     for name in PROGRAMS:
         command = Command((arguments.bin / name).resolve())
         agent = Command((arguments.bin / name).resolve(), "--agent") if name == "bellwether-node" else None
-        for file, text in {f"man/{name}.1": man(command, version, agent), f"bash/{name}": bash(command),
+        page = man(command, version, agent)
+        # A configuration file can turn --agent on, so the completions offer the flags of both roles.
+        known = {flag.long for flag in command.flags}
+        command.flags += [flag for flag in (agent.flags if agent else []) if flag.long not in known]
+        for file, text in {f"man/{name}.1": page, f"bash/{name}": bash(command),
                            f"zsh/_{name}": zsh(command), f"fish/{name}.fish": fish(command)}.items():
             path = arguments.out / file
             path.parent.mkdir(parents=True, exist_ok=True)

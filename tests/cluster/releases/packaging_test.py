@@ -73,7 +73,10 @@ class Described(unittest.TestCase):
 
     def test_bash_offers_every_flag_command_and_choice(self):
         for name in NAMES:
-            self.assertEqual(flags_of(self.bin / name), self.complete(name, "--"))
+            flags = flags_of(self.bin / name)
+            if name == "bellwether-node":
+                flags += [flag for flag in flags_of(self.bin / name, "--agent") if flag not in flags]
+            self.assertEqual(flags, self.complete(name, "--"))
         ctl = self.bin / "bellwetherctl"
         self.assertEqual(commands_of(ctl), self.complete("bellwetherctl", ""))
         for command in commands_of(ctl):
