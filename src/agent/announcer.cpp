@@ -29,14 +29,15 @@ constexpr std::chrono::seconds retried_after{1};
 
 // A host is critical this long after its last renewal, because the leader adds a quarter to the TTL (SE6).
 constexpr std::chrono::milliseconds host_lifetime{catalog::host_ttl_ms + catalog::host_ttl_ms / 4};
-// The host that an agent has left behind at another address is critical after this time, even if there was an election.
+// The host that an agent has left behind at another address is critical after this time, even if there was an
+// election.
 constexpr auto left_behind_for = 2 * host_lifetime;
 constexpr const char* only_sessions = "&sessions";
 // The leader looks for the sessions of removed hosts five times a second.
 constexpr std::chrono::seconds removal_noticed_within{2};
 
-// With ip_nonlocal_bind, which hosts with a floating address often set, a socket can be bound to any address. But the
-// kernel finds no route from one that the machine lacks. Connecting a UDP socket sends nothing.
+// With ip_nonlocal_bind, which hosts with a floating address often set, a socket can be bound to any address.
+// But the kernel finds no route from one that the machine lacks. Connecting a UDP socket sends nothing.
 bool has_route_from(const asio::ip::address& address) {
   asio::io_context io;
   asio::ip::udp::socket socket(io);
@@ -206,7 +207,8 @@ asio::awaitable<bool> Announcer::end_sessions_of_former_boot() {
     if (!outcome && outcome.error().is_in_doubt) co_await pause_for(client::Attempts::give_up_after);
     co_return false;
   }
-  // An older member has removed the whole host instead, and its leader ends the sessions when it notices that.
+  // An older member has removed the whole host instead, and its leader ends the sessions when it notices
+  // that.
   if (!outcome->body.starts_with('{')) co_await pause_for(removal_noticed_within);
   node::log::info("the machine has rebooted, so its sessions without a TTL have ended");
   Notes notes = store_.notes();
@@ -237,8 +239,8 @@ asio::awaitable<void> Announcer::remove_former_name() {
 
 bool Announcer::has_lost_address() const { return options_.advertise.empty() && !is_own_address(address_); }
 
-// The address stays as long as the machine has it, because clients use it. A member on this machine is reached from a
-// loopback address, which is of use only if the others are, too.
+// The address stays as long as the machine has it, because clients use it. A member on this machine is
+// reached from a loopback address, which is of use only if the others are, too.
 asio::awaitable<bool> Announcer::find_address() {
   if (!options_.advertise.empty()) co_return true;
   if (has_lost_address()) {

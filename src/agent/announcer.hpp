@@ -37,7 +37,8 @@ class Announcer {
   void stop(bool leaves);
   // Waits until the cluster has the present state, but no longer than `within`, and not at all while calls fail.
   asio::awaitable<void> until_announced(std::chrono::milliseconds within);
-  // Waits until a session without a TTL may be opened at this host. Returns the obstacle if there still is one (AG15).
+  // Waits until a session without a TTL may be opened at this host. Returns the obstacle if there still is
+  // one (AG15).
   asio::awaitable<std::optional<HostProblem>> until_sessions_allowed(std::chrono::milliseconds within);
   // Returns an explanation if another machine has this host's name, and else an empty string.
   std::string why_name_is_taken() const;
@@ -78,10 +79,12 @@ class Announcer {
   std::optional<Revision> announced_;
   Clock::time_point next_announcement_;
   catalog::Registry::CheckIds required_checks_;
-  // Until this time no other machine can have the name, because the cluster has accepted it from `living_address_`.
+  // Until this time no other machine can have the name, because the cluster has accepted it from
+  // `living_address_`.
   Clock::time_point name_held_until_;
   std::string living_address_;
-  // The cluster has refused a name to this agent since then, and a host that it has left behind may be the cause.
+  // The cluster has refused a name to this agent since then, and a host that it has left behind may be the
+  // cause.
   std::optional<Clock::time_point> name_taken_since_;
   std::optional<Clock::time_point> former_name_taken_since_;
   std::optional<HostProblem> problem_;

@@ -1,5 +1,5 @@
-// agent/config_changes.hpp: finds the lines of the agent's configuration file that have changed since its start
-// (docs/internals/agent.md, AG16).
+// agent/config_changes.hpp: finds the lines of the agent's configuration file that have changed since its
+// start (docs/internals/agent.md, AG16).
 // Threads: no state.
 #pragma once
 

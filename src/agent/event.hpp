@@ -9,7 +9,8 @@
 
 namespace bellwether::agent {
 
-// All copies of an Event are the same one, so a callback that holds a copy may outlive the waiter. It stays set.
+// All copies of an Event are the same one, so a callback that holds a copy may outlive the waiter. It stays
+// set.
 class Event {
  public:
   void set() const { state_.cancel(); }

@@ -19,8 +19,8 @@ void FileServices::load(const std::string& directory, Done done) {
   read(directory, TopLevelChecks::read, std::move(done));
 }
 
-// Earlier releases ignored top-level checks, and an upgrade must not keep an agent from starting. Such a check may
-// conflict with one that a program has registered, which the files alone do not show.
+// Earlier releases ignored top-level checks, and an upgrade must not keep an agent from starting. Such a
+// check may conflict with one that a program has registered, which the files alone do not show.
 void FileServices::load_at_start(const std::string& directory, Done done) {
   load(directory, [this, directory, done = std::move(done)](const Result<void>& loaded) {
     if (loaded || loaded.error().code != std::errc::invalid_argument || !has_top_level_checks_)
@@ -97,8 +97,8 @@ void FileServices::set_standing_checks(std::vector<catalog::Registry::Definition
   add_standing_checks();
 }
 
-// The announcer withholds a service until it has these checks. One that cannot be added is tried again after the next
-// change of the store.
+// The announcer withholds a service until it has these checks. One that cannot be added is tried again after
+// the next change of the store.
 void FileServices::add_standing_checks() {
   if (is_defining_ || is_adding_) return;
   const state::Store store = store_.snapshot();

@@ -1,5 +1,5 @@
-// agent/file_services.hpp: keeps the services and checks of --config-dir in the agent's store (docs/internals/agent.md,
-// AG14).
+// agent/file_services.hpp: keeps the services and checks of --config-dir in the agent's store
+// (docs/internals/agent.md, AG14).
 // Errors:  the code is invalid_argument if the files are at fault. Nothing has changed after an error.
 // Threads: the I/O thread. A worker reads the files.
 #pragma once
@@ -23,7 +23,8 @@ class FileServices {
   // The arguments outlive the executor's work.
   FileServices(service::Service& service, LocalStore& store, Announcer& announcer);
 
-  // Makes the store equal to the files of the directory, which may be empty for none. One call is in flight at a time.
+  // Makes the store equal to the files of the directory, which may be empty for none. One call is in flight
+  // at a time.
   void load(const std::string& directory, Done done);
   // Does the same, but leaves the top-level checks out if only they keep the services from being registered.
   void load_at_start(const std::string& directory, Done done);

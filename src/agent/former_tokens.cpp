@@ -57,7 +57,8 @@ void FormerTokens::add(std::string token) {
 }
 
 asio::awaitable<void> FormerTokens::forget_superseded(std::string present) {
-  // The list may change while a name is looked up, and a token that joins it meanwhile may be `present` itself.
+  // The list may change while a name is looked up, and a token that joins it meanwhile may be `present`
+  // itself.
   const std::vector<FormerPtr> tokens = tokens_;
   std::set<std::string> names;
   names.insert(co_await name_of_(std::move(present)));
@@ -75,8 +76,8 @@ asio::awaitable<void> FormerTokens::forget_refused(IsRefused is_refused) {
   }
 }
 
-// A refused call has not been carried out, so it may be sent again. The agent cannot know the sessions from before its
-// start, so it asks: only the owner's name can renew a session.
+// A refused call has not been carried out, so it may be sent again. The agent cannot know the sessions from
+// before its start, so it asks: only the owner's name can renew a session.
 asio::awaitable<http::Response> FormerTokens::forward(client::HttpCall call, Send send) {
   std::optional<SessionId> session = session_in_target(call);
   const bool is_transaction = call.method == "PUT" && path_of(call) == "/v1/txn";

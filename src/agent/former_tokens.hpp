@@ -1,6 +1,6 @@
 // agent/former_tokens.hpp: the tokens that the file of --default-token has held since the agent's start
-// (docs/internals/agent.md, AG6). A session belongs to the name that has opened it, so a former token goes on serving the
-// calls that name one of its sessions, and no others. The tokens stay in memory.
+// (docs/internals/agent.md, AG6). A session belongs to the name that has opened it, so a former token goes on
+// serving the calls that name one of its sessions, and no others. The tokens stay in memory.
 // Threads: the I/O thread.
 #pragma once
 
@@ -44,10 +44,11 @@ class FormerTokens {
   void add(std::string token);
   // Forgets each token whose name a later one has, including the present token.
   asio::awaitable<void> forget_superseded(std::string present);
-  // Forgets the revoked and expired tokens. Only those that have got a 403 are checked, because the members would list
-  // an unused token as in use.
+  // Forgets the revoked and expired tokens. Only those that have got a 403 are checked, because the members
+  // would list an unused token as in use.
   asio::awaitable<void> forget_refused(IsRefused is_refused);
-  // Sends a call that has the present default token, or sends it with the former token that its session needs.
+  // Sends a call that has the present default token, or sends it with the former token that its session
+  // needs.
   asio::awaitable<http::Response> forward(client::HttpCall call, Send send);
 
  private:

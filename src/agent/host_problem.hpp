@@ -1,4 +1,5 @@
-// agent/host_problem.hpp: why the cluster does not have a host as its agent knows it (docs/internals/agent.md, AG9).
+// agent/host_problem.hpp: why the cluster does not have a host as its agent knows it
+// (docs/internals/agent.md, AG9).
 // Threads: no state.
 #pragma once
 

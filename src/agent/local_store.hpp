@@ -26,8 +26,8 @@ namespace bellwether::agent {
 // Returns all instances of an agent's store.
 std::vector<catalog::Instance> instances_in(const state::Store& store);
 
-// One registration that the members refuse would keep all later changes of the host from them. So this function lets the
-// members' own reader judge the host. It returns nullopt if they would accept it.
+// One registration that the members refuse would keep all later changes of the host from them. So this
+// function lets the members' own reader judge the host. It returns nullopt if they would accept it.
 std::optional<ErrorAnswer> refuse_as_member(std::vector<catalog::Instance> instances);
 
 class LocalStore : public service::StoreService {

@@ -28,7 +28,8 @@ struct Options {
   std::string advertise;
   std::filesystem::path data_directory;
   std::string config_directory;
-  // This is true if the command line or a variable sets the directory, and so overrides the configuration file.
+  // This is true if the command line or a variable sets the directory, and so overrides the configuration
+  // file.
   bool is_config_directory_fixed = false;
   // The path is empty unless the configuration file can be read again.
   std::string config_file;

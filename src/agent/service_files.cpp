@@ -205,8 +205,8 @@ class FileReader {
     top_level_checks_.emplace_back(where, std::get<consul::CheckRegistration>(std::move(read)));
   }
 
-  // As in Consul, a later check replaces one with the same id. But it takes none from another service, which would then
-  // be offered unchecked.
+  // As in Consul, a later check replaces one with the same id. But it takes none from another service, which
+  // would then be offered unchecked.
   void attach(const std::string& where, consul::CheckRegistration registration) {
     auto& [service_id, added] = registration;
     catalog::Registry::Definition& owner = by_id_[service_id].second;

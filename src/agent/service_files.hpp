@@ -1,4 +1,5 @@
-// agent/service_files.hpp: reads the services and checks in Consul's configuration files (docs/internals/agent.md, AG14).
+// agent/service_files.hpp: reads the services and checks in Consul's configuration files
+// (docs/internals/agent.md, AG14).
 // Source:  https://developer.hashicorp.com/consul/docs/reference/service
 // Errors:  `what` names the file, the service and the field.
 // Threads: any.
@@ -21,8 +22,8 @@ struct ServiceFiles {
   // A definition without a name has the checks of the host, or those of a service that no file defines.
   std::vector<catalog::Registry::Definition> services;
   std::vector<std::string> warnings;
-  // These mistakes concern top-level checks. They fail --validate, but not a start, because earlier releases ignored
-  // those checks.
+  // These mistakes concern top-level checks. They fail --validate, but not a start, because earlier releases
+  // ignored those checks.
   std::vector<std::string> flaws;
   std::size_t bytes = 0;
   bool has_top_level_checks = false;

@@ -52,8 +52,8 @@ std::string encode_state(const SavedState& state);
 Result<SavedState> decode_state(std::string_view text);
 // Makes all checks critical, because no program has survived a reboot. Maintenance keeps its reason.
 void forget_statuses(SavedState& state);
-// Takes the state into the present boot, whose id is empty if it is unknown. Statuses count only if the boot is certainly
-// the same, and sessions are ended only if it certainly is not.
+// Takes the state into the present boot, whose id is empty if it is unknown. Statuses count only if the boot
+// is certainly the same, and sessions are ended only if it certainly is not.
 void enter_boot(SavedState& state, const std::string& boot_id);
 // Returns the kernel's random id of this boot, or an empty string.
 std::string read_boot_id();

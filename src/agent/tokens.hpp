@@ -30,7 +30,8 @@ class Tokens {
 
   // Reads the files of both tokens again. A file that is missing or half written changes nothing.
   void read_files();
-  // Each of these two runs for ever. The first reads the files, and the second forgets former tokens that are of no use.
+  // Each of these two runs for ever. The first reads the files, and the second forgets former tokens that are
+  // of no use.
   asio::awaitable<void> watch_files();
   asio::awaitable<void> watch_former_tokens();
 

@@ -20,7 +20,8 @@ struct Findings {
   std::vector<std::string> mistakes = {};
 };
 
-// The form of both tokens has been checked with the flags. Only a member can judge a JWT, or knows of a revocation.
+// The form of both tokens has been checked with the flags. Only a member can judge a JWT, or knows of a
+// revocation.
 void check_token(const std::string& path, const std::string& host_name, Findings& findings) {
   if (!settings::can_be_read_again(path)) return;
   const auto grant = read_token_file(path).and_then(access::grant_in).and_then(access::Grant::read);

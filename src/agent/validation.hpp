@@ -1,5 +1,5 @@
-// agent/validation.hpp: bellwether-node --agent --validate (docs/internals/agent.md, AG16). It reads only files, writes
-// nothing, and asks no member.
+// agent/validation.hpp: bellwether-node --agent --validate (docs/internals/agent.md, AG16). It reads only
+// files, writes nothing, and asks no member.
 // Threads: one.
 #pragma once
 

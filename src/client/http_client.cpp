@@ -344,8 +344,8 @@ asio::awaitable<Result<HttpAnswer>> HttpClient::ask_for_leader(std::string addre
   co_return answer;
 }
 
-// A query that needs no leader leaves its member only for one that has a leader. In an outage no member is better, and
-// each move would cost a TLS handshake.
+// A query that needs no leader leaves its member only for one that has a leader. In an outage no member is
+// better, and each move would cost a TLS handshake.
 asio::awaitable<void> HttpClient::move_to_member_with_leader(std::string address, milliseconds within) {
   const auto began = Clock::now();
   const std::vector<std::string> others = members_.candidates();

@@ -48,9 +48,11 @@ Result<transport::Credentials::Renewal> login_by_secret_file(std::string_view pa
 // logs in with what the file holds at the time of each login.
 std::vector<Flag> login_flags();
 bool has_login();  // whether one of them was read
-// Reads their files again. A program that rarely logs in calls this regularly, so that it warns of an unusable file in time.
+// Reads their files again. A program that rarely logs in calls this regularly, so that it warns of an
+// unusable file in time.
 void check_login_files();
-// Calls `read` for a file that has been read before, and passes its error to transport/credential_problems.hpp.
+// Calls `read` for a file that has been read before, and passes its error to
+// transport/credential_problems.hpp.
 void read_again(const std::string& path, const std::function<Result<void>()>& read);
 // Returns false for a pipe, whose contents can be read only once.
 bool can_be_read_again(const std::string& path);

@@ -1,5 +1,6 @@
-// transport/credential_problems.hpp: the files of this process's credentials that cannot be used at present. A program
-// keeps the former contents of such a file, so it has to name the file when the cluster refuses them.
+// transport/credential_problems.hpp: the files of this process's credentials that cannot be used at present.
+// A program keeps the former contents of such a file, so it has to name the file when the cluster refuses
+// them.
 // Threads: any.
 #pragma once
 
@@ -44,7 +45,8 @@ class CredentialProblems {
     if (now - problem.since >= warned_after && warn_ && !std::exchange(problem.is_told, true))
       warn_(problem.text);
   }
-  // Returns the problem of this file in parentheses after a blank, or an empty string. An empty path means any file.
+  // Returns the problem of this file in parentheses after a blank, or an empty string. An empty path means
+  // any file.
   std::string remark(const std::string& path = {}) const {
     const std::scoped_lock lock(mutex_);
     const auto found = path.empty() ? by_path_.begin() : by_path_.find(path);

@@ -1,4 +1,5 @@
-// The body of PUT /v1/hosts/NAME. A member stores whatever it accepts, and then finds the catalog equal to it.
+// The body of PUT /v1/hosts/NAME. A member stores whatever it accepts, and then finds the catalog equal to
+// it.
 #include <string>
 #include <variant>
 

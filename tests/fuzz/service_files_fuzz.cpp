@@ -1,4 +1,5 @@
-// The files of an agent's --config-dir. An error names its file, and what is accepted has ids of its own and can be stored.
+// The files of an agent's --config-dir. An error names its file, and what is accepted has ids of its own and
+// can be stored.
 #include <set>
 #include <string>
 

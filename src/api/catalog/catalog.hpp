@@ -10,7 +10,7 @@
 //   \0 service \0 \0 MEMBER                          none: the leader has marked the member as failed
 //   \0 spelling \0 name \0 NAME \0 MEMBER \0 ID      none: this instance's name has capital letters
 //   \0 left \0 ID \0 MEMBER                          none: the member had this service, and others still have it
-//   \0 rival \0 MEMBER                               the address of an agent that was refused this host's name; a session holds it
+//   \0 rival \0 MEMBER                               the address of an agent that was refused this name
 //   \0 external-node \0 MEMBER                       a checksum of the node's record without its checks
 //   \0 external-service \0 MEMBER \0 ID              NAME, in the place of service-id
 //   \0 external-check \0 MEMBER \0 CHECK             NAME \0 ID, in the place of check-id
@@ -99,7 +99,8 @@ KeyRange range_of_all();
 KeyRange range_of_members();
 // Returns the part of that range that belongs to one member or external node.
 KeyRange range_of_node(NodeId node);
-// Returns the nodes on which the instances in the range of one name depend. Only instances with an origin are decoded.
+// Returns the nodes on which the instances in the range of one name depend. Only instances with an origin are
+// decoded.
 std::vector<NodeId> nodes_in(const state::Store& store, const KeyRange& range);
 // Returns the ranges of the name in all its spellings with capital and small letters, up to `spellings_max` beside the asked one.
 constexpr std::size_t spellings_max = 16;

@@ -210,8 +210,8 @@ Registry::Done Registry::noting_rival(const std::string& name, const std::string
   };
 }
 
-// The refused agent retries every few seconds, and so renews the session that holds the record. The record is only a
-// hint for operators, so a failure to write it is ignored.
+// The refused agent retries every few seconds, and so renews the session that holds the record. The record is
+// only a hint for operators, so a failure to write it is ignored.
 void Registry::note_rival(NodeId host, const std::string& address) {
   const state::Store store = service_.store()->snapshot();
   const std::string key = key_of_rival(host);

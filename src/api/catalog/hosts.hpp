@@ -46,7 +46,8 @@ struct Host {
 // Returns nullopt if there is no such node, or if no agent has announced it.
 std::optional<Host> find_host(const state::Store& store, NodeId node);
 void visit_hosts(const state::Store& store, const std::function<void(const Host&)>& visit);
-// Returns the address of another agent that has recently been refused the name of this living host, or an empty string.
+// Returns the address of another agent that has recently been refused the name of this living host, or an
+// empty string.
 std::string rival_of(const state::Store& store, const Host& host);
 // Returns the check that the agent at this address renews.
 Check host_check(const std::string& address);

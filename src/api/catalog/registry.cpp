@@ -124,7 +124,8 @@ Registry::Planned plan_to_add(const state::Store& store, std::vector<Instance> w
   if (auto put = put_checks(next, former, store, checks, members.self, change.new_sessions); !put)
     return tl::unexpected(put.error());
   change.after.push_back(std::move(next));
-  // This member has another instance with the id now, so it no longer stands for the one that it has received before.
+  // This member has another instance with the id now, so it no longer stands for the one that it has received
+  // before.
   for (Instance& other : superseded) {
     change.before.push_back(other);
     std::erase(other.service.also_at, members.self);
@@ -133,7 +134,8 @@ Registry::Planned plan_to_add(const state::Store& store, std::vector<Instance> w
   return std::optional(std::move(change));
 }
 
-// Returns the instance without what the files have defined. `former_checks` is null unless they have had this service.
+// Returns the instance without what the files have defined. `former_checks` is null unless they have had this
+// service.
 Instance without_files(Instance instance, const std::vector<std::string>* former_checks) {
   for (std::size_t i = instance.states.size(); i-- > 0;) {
     const Check& check = instance.service.checks[i];

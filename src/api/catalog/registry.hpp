@@ -79,10 +79,10 @@ class Registry {
   // instance itself leaves that of another one alone, unless `is_forced` or the same client has registered it (SV9).
   void remove(std::string service_id, bool is_forced, std::string_view client, const service::GrantPtr& grant,
               Done done);
-  // Replaces what an agent's files have defined with `wanted`, in one transaction. `former` says what that is where the
-  // source is unknown. A check that stays keeps its health, and so does one that a client has added. A definition without
-  // a name only adds checks: to the host if its id is empty, and else to that service if a program has registered it.
-  // The caller ensures that no two checks have the same id.
+  // Replaces what an agent's files have defined with `wanted`, in one transaction. `former` says what that is
+  // where the source is unknown. A check that stays keeps its health, and so does one that a client has
+  // added. A definition without a name only adds checks: to the host if its id is empty, and else to that
+  // service if a program has registered it. The caller ensures that no two checks have the same id.
   void redefine(std::vector<Definition> wanted, CheckIds former, Cost size, Done done);
   void remove_at(const Place& place, Done done);
   // Moves the instance of a removed member to one of `members` that has received its registration, too (SV9).
@@ -106,8 +106,8 @@ class Registry {
   void remove_external_check(NodeId node, const std::string& id, const service::GrantPtr& grant, Done done);
   void remove_external_node(NodeId node, const service::GrantPtr& grant, Done done);
 
-  // These four serve the agent of a host (AG9), and are defined in host_registry.cpp. An empty address matches any
-  // agent. `size` is that of the state.
+  // These four serve the agent of a host (AG9), and are defined in host_registry.cpp. An empty address
+  // matches any agent. `size` is that of the state.
   // Makes the catalog equal to the state, and then lets the host's check pass.
   void announce_host(HostState state, Cost size, const service::GrantPtr& grant, OnFingerprint done);
   void renew_host(const std::string& name, const std::string& address, const service::GrantPtr& grant,
@@ -148,7 +148,8 @@ class Registry {
   void change_until_equal(const std::shared_ptr<const Task>& task, Done done, std::size_t steps_left);
   void revive_host(const Host& host, Done done);
   void end_bound_sessions(NodeId host, Done done);
-  // Returns `done`, after a step that records the agent at this address as a rival if the name is refused to it.
+  // Returns `done`, after a step that records the agent at this address as a rival if the name is refused to
+  // it.
   Done noting_rival(const std::string& name, const std::string& address, Done done);
   void note_rival(NodeId host, const std::string& address);
   void change(Task task, Done done);

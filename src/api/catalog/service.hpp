@@ -25,8 +25,9 @@ enum class Health : std::uint8_t { passing, warning, critical };  // the worst o
 
 using NamedTexts = std::vector<std::pair<std::string, std::string>>;
 
-// An agent records who has defined a service or a check, so that a reload removes only what its files have defined
-// (docs/internals/agent.md, AG14). At members, and in the state of an older agent, the source is unknown.
+// An agent records who has defined a service or a check, so that a reload removes only what its files have
+// defined (docs/internals/agent.md, AG14). At members, and in the state of an older agent, the source is
+// unknown.
 enum class Source : std::uint8_t { unknown, program, file };
 
 struct Check {

@@ -29,7 +29,8 @@ class MemberHealth {
   bool fails_with(NodeId member, const catalog::Instance& instance) const;
   // Returns the health that this member alone would allow the instance.
   catalog::Health allowed_by(NodeId member, const catalog::Instance& instance) const;
-  // Returns the member whose health counts, which is the healthiest of those that have received the registration (SV9).
+  // Returns the member whose health counts, which is the healthiest of those that have received the
+  // registration (SV9).
   NodeId deciding_member(const catalog::Instance& instance) const;
 
   std::vector<NodeId> members_;
