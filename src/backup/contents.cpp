@@ -22,6 +22,7 @@ constexpr std::uint64_t contents_version_with_transaction_details = 5;
 constexpr std::uint64_t contents_version_with_deletion_map = 6;
 constexpr std::uint64_t contents_version_with_login_revocations = 7;
 constexpr std::uint64_t contents_version_with_offset_skips = 8;
+constexpr std::uint64_t contents_version_with_sparse_windows = 9;
 
 nlohmann::json archives_json(const std::vector<ArchiveFile>& files) {
   nlohmann::json array = nlohmann::json::array();
@@ -113,6 +114,7 @@ Result<std::vector<Stretch>> usable_stretches(const Contents& contents) {
 }
 
 std::uint64_t version_for_level(std::uint32_t level) {
+  if (level >= state::sparse_windows_level) return contents_version_with_sparse_windows;
   if (level >= state::offset_skips_level) return contents_version_with_offset_skips;
   if (level >= state::login_revocations_level) return contents_version_with_login_revocations;
   if (level >= state::deletion_map_level) return contents_version_with_deletion_map;

@@ -48,6 +48,11 @@ class MemberConnection : public std::enable_shared_from_this<MemberConnection> {
   void answered();
 
   void close();
+  // Tells the member that no further request follows. Its responses still arrive.
+  void end_requests() {
+    asio::error_code ignored;
+    socket_.shutdown(asio::ip::tcp::socket::shutdown_send, ignored);
+  }
   void mark_as_member_link() { socket_.mark_as_member_link(); }
   // Whoever answered is of no use: the next connection begins with another address of the same name.
   void note_useless() { dial_.note_useless(); }

@@ -20,6 +20,7 @@ add_executable(bellwetherctl
   jobs/guard.cpp jobs/guard_process.cpp jobs/held_key.cpp jobs/jobs_command.cpp jobs/lock_command.cpp jobs/locks.cpp jobs/memory.cpp
   jobs/process_tree.cpp jobs/signals.cpp
   keys/delete_command.cpp keys/import_command.cpp keys/key_lines.cpp keys/put_command.cpp keys/store_commands.cpp keys/watch_key_command.cpp
+  queues/job_guard.cpp queues/redrive_claim.cpp queues/worker_group.cpp
   queues/job_process.cpp queues/queue_command.cpp queues/queue_options.cpp queues/redrive_command.cpp queues/work_command.cpp
   services/hosts_command.cpp services/register_command.cpp services/service_options.cpp services/services_command.cpp
   topics/append_command.cpp topics/bench_command.cpp topics/group_commands.cpp topics/group_reset.cpp topics/group_view.cpp

@@ -33,6 +33,9 @@ Result<client::MemberResponse> ask_store(const Options& options, const client::H
                                          std::initializer_list<int> expected = {},
                                          Retry retry = Retry::reads_only);
 
+// A member may hold the deletion of a share group for this long, until its HTTP workers have stopped (QU20).
+constexpr std::chrono::seconds http_workers_wait{7};
+
 // Returns the JSON of a response about topics or consumer groups.
 // Errors: `operation_not_permitted` for a refusal that no other member and no retry would change.
 Result<std::string> json_about_logs(const client::MemberResponse& response);

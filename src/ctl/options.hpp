@@ -119,6 +119,7 @@ struct LogOptions {
   bool dry_run = false;
   bool creates = false;
   bool is_share = false;
+  bool lists_jobs = false;
   bool removes = false;
   bool empties = false;
   bool is_tombstone = false;
@@ -187,7 +188,8 @@ struct Options {
   std::optional<std::chrono::milliseconds> once_every;
   bool once = false;
   bool leaves_running = false;
-  std::uint32_t parallel = 1;  // work
+  std::uint32_t parallel = 1;                           // work
+  std::optional<std::chrono::milliseconds> time_limit;  // work
 
   ServiceOptions service;  // register, deregister
   bool removes_host = false;

@@ -29,6 +29,13 @@ bool is_worth_retrying(const Packet& response) {
                               error->code == ErrorCode::leaving);
 }
 
+Packet member_stops() { return refusal(ErrorCode::leaving, "this member is stopping", "ask another member"); }
+
+bool has_jobs(const Packet& response) {
+  const auto* answer = std::get_if<JobsAnswer>(&response);
+  return answer != nullptr && !answer->jobs.empty();
+}
+
 Packet leader_unreached(const Error& error) {
   return refusal(ErrorCode::no_leader, "this member cannot reach the leader: " + error.what,
                  "try again soon");
@@ -41,6 +48,8 @@ struct JobRelay::Call {
   service::OnReply<JobsAnswer> done;
   transport::Wakeup wakeup;
   bool is_cancelled = false;
+  // This member stops, so the take must lock no further jobs.
+  bool is_ending = false;
   Connection connection = {};
   std::optional<Packet> local_response = {};
 };
@@ -51,11 +60,22 @@ JobRelay::JobRelay(asio::io_context& io, NodeId self, Engine& engine, const serv
 Subscription JobRelay::call(JobsRequest request, service::OnReply<JobsAnswer> done) {
   const auto call = std::make_shared<Call>(
       Call{std::move(request), std::move(done), transport::Wakeup(io_.get_executor())});
+  if (call->request.action == JobsRequest::Action::take) takes_.insert(call);
   transport::start_coroutine(io_.get_executor(), carry(call));
   return {call.get(), [call](void* /*handle*/) {
             call->is_cancelled = true;
             if (call->connection) call->connection->close();
           }};
+}
+
+// A closed connection would lose a response that is on its way. After a half-close the leader still sends that response,
+// and otherwise ends the wait.
+void JobRelay::end_takes() {
+  for (const CallPtr& call : takes_) {
+    call->is_ending = true;
+    if (call->connection) call->connection->end_requests();
+    call->wakeup.notify();
+  }
 }
 
 // A call at a former leader would wait until its time is over.
@@ -81,25 +101,31 @@ asio::awaitable<void> JobRelay::carry(CallPtr call) {
     call->request.wait_ms = static_cast<std::uint64_t>(left.count());
     const NodeId leader = engine_.replica().leader().value_or(nobody);
     Packet response;
-    if (leader == nobody) {
+    if (call->is_ending) {
+      response = member_stops();
+    } else if (leader == nobody) {
       response = refusal(ErrorCode::no_leader, why_nobody_leads(engine_.replica(), self_), "try again soon");
     } else if (leader == self_) {
       response = co_await ask_here(call);
     } else {
       response = co_await ask_at(leader, call);
     }
-    if (call->is_cancelled) co_return;
+    if (call->is_cancelled) break;
+    if (call->is_ending && !has_jobs(response)) response = member_stops();
     // The time that a call has spent waiting for jobs is no time without a leader.
     if (const auto waited = std::min<Clock::duration>(Clock::now() - began, left);
         waited > 2 * job_connect_timeout)
       give_up_at = began + waited + job_retries_end_after;
-    if (!is_worth_retrying(response) || Clock::now() >= give_up_at) {
+    if (call->is_ending || !is_worth_retrying(response) || Clock::now() >= give_up_at) {
       service::from_packet(std::move(call->done))(response);
-      co_return;
+      break;
     }
     asio::steady_timer timer(io_, pause);
     co_await timer.async_wait(transport::as_result);
   }
+  takes_.erase(call);
+  // The callback may own the call's handle.
+  call->done = nullptr;
 }
 
 asio::awaitable<Packet> JobRelay::ask_here(CallPtr call) {
@@ -107,11 +133,14 @@ asio::awaitable<Packet> JobRelay::ask_here(CallPtr call) {
   if (!queues) co_return Packet(service::not_joined_yet());
   call->local_response.reset();
   queues->serve(
-      call->request, [call] { return call->is_cancelled; }, service::to_packet([call](Packet response) {
+      call->request, [call] { return call->is_cancelled || call->is_ending; },
+      service::to_packet([call](Packet response) {
         call->local_response = std::move(response);
         call->wakeup.notify();
       }));
-  while (!call->local_response) co_await call->wakeup.wait();
+  // A leader that stops need not wait for the response, because its locks end with its leadership.
+  while (!call->local_response && !call->is_ending) co_await call->wakeup.wait();
+  if (!call->local_response) co_return member_stops();
   co_return *std::move(call->local_response);
 }
 
@@ -132,7 +161,7 @@ asio::awaitable<Packet> JobRelay::ask_at(NodeId leader, CallPtr call) {
     idle_.pop_back();
   }
   Result<Packet> response = Packet(refusal(ErrorCode::retry, "the leader has changed", "try again soon"));
-  if (connection && !call->is_cancelled && leader == leader_) {
+  if (connection && !call->is_cancelled && !call->is_ending && leader == leader_) {
     call->connection = *connection;
     busy_.insert(*connection);
     Packet request = call->request;
@@ -142,7 +171,7 @@ asio::awaitable<Packet> JobRelay::ask_at(NodeId leader, CallPtr call) {
   }
   --calls_;
   if (!connection) co_return leader_unreached(connection.error());
-  if (busy_.erase(*connection) > 0 && response && !call->is_cancelled) {
+  if (busy_.erase(*connection) > 0 && response && !call->is_cancelled && !call->is_ending) {
     idle_.push_back({*std::move(connection), Clock::now()});
   } else {
     (*connection)->close();

@@ -28,6 +28,8 @@ class JobRelay {
   // Destroying the handle cancels the call.
   [[nodiscard]] Subscription call(JobsRequest request, service::OnReply<JobsAnswer> done);
   void on_step();
+  // Ends the waits of all takes, because this member stops. A take that has locked jobs still gets them (QU21).
+  void end_takes();
 
  private:
   using Clock = std::chrono::steady_clock;
@@ -53,6 +55,7 @@ class JobRelay {
   NodeId leader_ = nobody;
   std::deque<IdleConnection> idle_;
   std::set<Connection> busy_;
+  std::set<CallPtr> takes_;
 };
 
 }  // namespace bellwether::node

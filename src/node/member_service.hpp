@@ -123,6 +123,7 @@ class MemberService : public service::Service {
   service::WorkService& workers() override { return engine_.workers(); }
   service::StoreService* store() override { return &store_; }
   service::LogService* logs() override { return &logs_; }
+  void end_takes() { jobs_.end_takes(); }
   Packet purge_topics(Index index);
   Packet verify_bucket(const VerifyBucketRequest& request);
   void tell_capacity(metrics::Exposition& exposition) const;

@@ -19,7 +19,8 @@ constexpr std::string_view append_to_type = "append-to";
 constexpr std::array<std::string_view, 6> log_actions = {"prepare", "ensure", "make",
                                                          "set",     "remove", "trim"};
 // The names are in the order of JobsRequest::Action.
-constexpr std::array<std::string_view, 5> job_actions = {"take", "accept", "release", "reject", "renew"};
+constexpr std::array<std::string_view, 7> job_actions = {"take",  "accept",     "release", "reject",
+                                                         "renew", "await-idle", "claim"};
 
 bool needs_logs(const Packet& append) { return std::get<AppendRequest>(append).needs_logs(); }
 
@@ -158,7 +159,7 @@ void write_field(PacketWriter& out, std::string_view name, ChangeLogRequest::Act
 
 void read_field(PacketReader& in, std::string_view name, JobsRequest::Action& action) {
   const auto* found = std::ranges::find(job_actions, in.text(name));
-  in.expect(found != job_actions.end(), name, "take, accept, release, reject or renew");
+  in.expect(found != job_actions.end(), name, "take, accept, release, reject, renew, await-idle or claim");
   action = static_cast<JobsRequest::Action>(found - job_actions.begin());
 }
 
@@ -292,13 +293,21 @@ void fields(auto& io, Is<VerifyBucketRequest> auto& verify) {
 
 void fields(auto& io, Is<JobsRequest> auto& call) {
   io.field("action", call.action);
-  io.field("log", call.topic);
-  io.check(check_log_name, call.topic);
+  if (call.action != JobsRequest::Action::await_idle) {
+    io.field("log", call.topic);
+    io.check(check_log_name, call.topic);
+  }
   io.optional("limit", call.limit, rule::AtMost{jobs_per_call_max});
   io.optional("wait_ms", call.wait_ms, rule::AtMost{job_wait_ms_max});
   io.optional("receipts", call.receipts);
   io.require(call.receipts.size() <= jobs_per_call_max, "there are more than 100 receipts",
              "send several requests");
+  io.optional("reason", call.reason);
+  io.require(call.reason.size() <= job_reason_bytes_max, "the reason has more than 256 bytes", "shorten it");
+  io.optional("delay_ms", call.delay_ms);
+  io.require(call.delay_ms.value_or(0) <= job_delay_ms_max, "the delay is longer than an hour", "shorten it");
+  io.optional("unstarted", call.is_unstarted);
+  io.optional("holder", call.holder);
   io.body(call.group);
   io.require(command::is_group_name(call.group.text()), "the body is not the name of a group",
              "the name of a group has 1 to 255 bytes");

@@ -301,7 +301,9 @@ bool has_one_for_share_groups(std::span<const std::byte> bytes) {
   return false;
 }
 
-bool has_one_for_jobs(std::span<const std::byte> bytes) {
+namespace {
+
+bool has_group_edits(std::span<const std::byte> bytes, bool (*matches)(std::string_view edits)) {
   for (FieldReader in(bytes); in.left() > 0;) {
     const auto [kind, encoded] = take_encoded_command(in);
     if (kind != kind_of<ConfigureGroup>()) continue;
@@ -309,9 +311,17 @@ bool has_one_for_jobs(std::span<const std::byte> bytes) {
     ByteReader io(body);
     ConfigureGroup change;
     fields(io, change);
-    if (sets_job_configs(change.edits)) return true;
+    if (matches(change.edits)) return true;
   }
   return false;
+}
+
+}  // namespace
+
+bool has_one_for_jobs(std::span<const std::byte> bytes) { return has_group_edits(bytes, sets_job_configs); }
+
+bool has_one_for_window_mode(std::span<const std::byte> bytes) {
+  return has_group_edits(bytes, sets_window_mode);
 }
 
 bool has_one_for_logins(std::span<const std::byte> bytes) {

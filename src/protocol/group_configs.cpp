@@ -81,7 +81,7 @@ std::span<const ConfigDefinition> group_config_definitions() {
        "Whether records of open and aborted transactions are delivered.", 0,
        "read_committed, read_uncommitted"},
       bounded("share.partition.max.record.locks", "2000", 100, share_window_max,
-              "How far deliveries may run ahead of the oldest unfinished record."),
+              "The size of a partition's window, which share.window.mode measures."),
       bounded("share.record.lock.duration.ms", "30000", 1'000, 3'600'000,
               "How long a worker has for a record."),
       {"share.renew.acknowledge.enable", boolean, "true", "Whether a worker may renew its locks."},
@@ -90,6 +90,9 @@ std::span<const ConfigDefinition> group_config_definitions() {
               "The wait before the first retry, which doubles for each further one."),
       bounded("share.session.timeout.ms", "45000", 45'000, 60'000,
               "A silent member is removed after this time."),
+      {window_mode_config, text, "offsets",
+       "Whether the window counts the offsets from the oldest unfinished record, or only unfinished records.",
+       0, "offsets, unfinished"},
       bounded(worker_limit_config, "0", 0, 10'000, "How many records a worker may hold; 0 sets no limit."),
       bounded("streams.assignment.interval.ms", "1000", 0, 15'000, unused),
       {"streams.assignor.name", text, "sticky", unused, 0, "sticky"},
@@ -130,6 +133,10 @@ bool sets_job_configs(std::string_view edits) {
       });
 }
 
+bool sets_window_mode(std::string_view edits) {
+  return edits.find(std::string(window_mode_config) + '=') != std::string_view::npos;
+}
+
 ShareSettings::ShareSettings(std::string_view configs) {
   const auto text = [configs](std::string_view name) {
     const ConfigDefinition& definition = *find_group_definition(name);
@@ -149,6 +156,7 @@ ShareSettings::ShareSettings(std::string_view configs) {
   lock_ms = integer("share.record.lock.duration.ms");
   attempts = static_cast<std::uint8_t>(integer("share.delivery.count.limit"));
   window = static_cast<std::uint32_t>(integer("share.partition.max.record.locks"));
+  counts_unfinished = text(window_mode_config) == "unfinished";
   allows_renewal = ascii::equals_ignoring_case(text("share.renew.acknowledge.enable"), "true");
   session_timeout_ms = integer("share.session.timeout.ms");
   heartbeat_interval_ms = integer("share.heartbeat.interval.ms");

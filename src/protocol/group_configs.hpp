@@ -4,6 +4,7 @@
 // Threads: any; no state.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <span>
@@ -25,6 +26,8 @@ constexpr std::string_view retry_backoff_config = "share.retry.backoff.ms";
 constexpr std::string_view retry_backoff_max_config = "share.retry.backoff.max.ms";
 constexpr std::string_view worker_limit_config = "share.worker.max.record.locks";
 constexpr std::string_view delivery_delay_config = "share.delivery.delay.ms";
+// Kafka lacks this config, too, and it needs state::sparse_windows_level.
+constexpr std::string_view window_mode_config = "share.window.mode";
 
 // `bellwetherctl redrive` commits as the consumer group whose name is that of the share group with this ending.
 constexpr std::string_view redrive_group_suffix = ".redrive";
@@ -42,6 +45,11 @@ tl::expected<std::string, std::string> group_config_edit(std::string_view name,
                                                          std::optional<std::string_view> value);
 // Returns true if the edits set one of the configs that Kafka lacks.
 bool sets_job_configs(std::string_view edits);
+bool sets_window_mode(std::string_view edits);
+namespace command {
+// Returns true if one of these valid commands sets share.window.mode.
+bool has_one_for_window_mode(std::span<const std::byte> bytes);
+}  // namespace command
 
 struct ShareSettings {
   enum class Start : std::uint8_t { latest, earliest, by_duration };
@@ -59,6 +67,8 @@ struct ShareSettings {
   std::int32_t lock_ms = 0;
   std::uint8_t attempts = 0;
   std::uint32_t window = 0;
+  // The window counts the records that are not done, instead of the offsets from the start (QU17).
+  bool counts_unfinished = false;
   bool allows_renewal = true;
   std::int32_t session_timeout_ms = 0;
   std::int32_t heartbeat_interval_ms = 0;

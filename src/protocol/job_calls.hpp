@@ -16,6 +16,8 @@ namespace bellwether {
 // This bounds the jobs of one `take`, and the receipts of any other call.
 constexpr std::uint32_t jobs_per_call_max = 100;
 constexpr std::uint64_t job_wait_ms_max = 60'000;
+constexpr std::uint64_t job_delay_ms_max = 3'600'000;
+constexpr std::size_t job_reason_bytes_max = 256;
 
 // A receipt is 48 hexadecimal digits: the three fields, and a checksum that also covers a `scope`. The scope names the
 // group and the topic, so a mistyped or misdirected receipt finishes no other job.

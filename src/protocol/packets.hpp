@@ -199,7 +199,8 @@ struct VerifyBucketRequest {
 };
 // A member relays a call of an HTTP worker to the leader (docs/internals/share-groups.md, QU16).
 struct JobsRequest {
-  enum class Action : std::uint8_t { take, accept, release, reject, renew };
+  // `await_idle` waits until the group has no HTTP workers (QU20), and `claim` excludes a second redrive (QU22).
+  enum class Action : std::uint8_t { take, accept, release, reject, renew, await_idle, claim };
 
   Action action = Action::take;
   // The name is the packet's body, because it need not be UTF-8.
@@ -209,6 +210,13 @@ struct JobsRequest {
   std::uint64_t limit = 0;
   std::uint64_t wait_ms = 0;
   std::vector<std::string> receipts = {};
+  // A job that this call fails gets the reason in its dead letter.
+  std::string reason = {};
+  // This time replaces the back-off of a release, and is the duration of a claim.
+  std::optional<std::uint64_t> delay_ms = {};
+  // The worker has not begun the jobs that it releases, so their attempts do not count.
+  bool is_unstarted = false;
+  std::uint64_t holder = 0;
 };
 struct StatusRequest {};
 struct MembersRequest {};

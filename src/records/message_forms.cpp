@@ -18,7 +18,18 @@ void append_plain(std::string& body, std::string_view value) {
   body.append(reinterpret_cast<const char*>(length), sizeof length).append(value);
 }
 
+std::size_t bytes_of_message(const Message& message) {
+  std::size_t bytes = message.value.value_or("").size() + message.key.value_or("").size();
+  for (const Header& header : message.headers) bytes += header.name.size() + header.value.value_or("").size();
+  return bytes;
+}
+
 }  // namespace
+
+bool fits_into_packet(const Message& message) {
+  return message.value.value_or("").size() <= value_bytes_max &&
+         bytes_of_message(message) <= detailed_bytes_max;
+}
 
 void append_message_value(std::string& body, const Unpacked& batch, std::uint32_t position) {
   const std::string_view value = batch.value(position).value_or("");
@@ -30,15 +41,12 @@ void append_detailed_message(std::string& body, const Unpacked& batch, std::uint
   const Message stored = batch.message(position);
   TopicMessage shown{.value = stored.value, .key = stored.key};
   if (stored.time_ms >= 0) shown.own_time_ms = static_cast<std::uint64_t>(stored.time_ms);
-  const std::size_t value_bytes = stored.value.value_or("").size();
-  std::size_t bytes = value_bytes + stored.key.value_or("").size();
   shown.headers.reserve(stored.headers.size());
-  for (const Header& header : stored.headers) {
-    shown.headers.push_back({header.name, header.value});
-    bytes += header.name.size() + header.value.value_or("").size();
-  }
-  if (value_bytes <= value_bytes_max && bytes <= detailed_bytes_max) return append_detailed(body, shown);
-  const std::string sentence = too_long(value_bytes > value_bytes_max ? value_bytes : bytes);
+  for (const Header& header : stored.headers) shown.headers.push_back({header.name, header.value});
+  if (fits_into_packet(stored)) return append_detailed(body, shown);
+  const std::size_t value_bytes = stored.value.value_or("").size();
+  const std::string sentence =
+      too_long(value_bytes > value_bytes_max ? value_bytes : bytes_of_message(stored));
   append_detailed(body, {.value = sentence});
 }
 

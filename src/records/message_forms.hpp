@@ -10,6 +10,9 @@
 
 namespace bellwether::records {
 
+// Returns false if append_detailed_message() would replace the message.
+bool fits_into_packet(const Message& message);
+
 // These functions append the message at `position` to `body`. A message that would not fit into a packet is
 // replaced by a sentence that says so.
 void append_detailed_message(std::string& body, const Unpacked& batch, std::uint32_t position);

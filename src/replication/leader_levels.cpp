@@ -35,6 +35,7 @@ constexpr auto features_of_levels = std::to_array<LevelFeatures>({
     {state::jobs_level,
      "HTTP workers, back-off, worker limits and delays work once every member runs a release that has "
      "them: "},
+    {state::sparse_windows_level, "share.window.mode works once every member runs a release that has it: "},
 });
 
 }  // namespace

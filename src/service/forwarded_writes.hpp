@@ -1,5 +1,6 @@
 // service/forwarded_writes.hpp: counts the writes that agents have forwarded to this member. An agent cannot retry a
-// write in doubt, so a member that stops finishes these writes first (docs/internals/agent.md, AG3).
+// write in doubt, so a member that stops finishes these writes first (docs/internals/agent.md, AG3). The takes of
+// HTTP workers count as well, because the jobs of a lost response would stay locked (QU21).
 // Threads: the I/O thread.
 #pragma once
 

@@ -33,6 +33,24 @@ struct GroupMember {
   std::vector<Topic> assigned = {};
 };
 
+// HTTP workers are no members, so a group shows their calls instead (QU20).
+struct HttpWorkers {
+  std::uint64_t waiting_takes = 0;
+  std::uint64_t held_locks = 0;
+};
+// The map has the groups that have HTTP workers. Only the leader knows them.
+using HttpWorkersByGroup = std::optional<std::map<std::string, HttpWorkers>>;
+
+// The job is locked, or waits for its retry.
+struct UnfinishedJob {
+  PartitionId partition{};
+  Offset offset = 0;
+  bool is_running = false;
+  // This is the running attempt, or the next one.
+  std::uint32_t attempt = 0;
+  std::uint64_t age_ms = 0;
+};
+
 class GroupMembers {
  public:
   using Decode = std::function<std::vector<GroupMember>()>;
@@ -48,6 +66,9 @@ class GroupMembers {
       std::string_view group) const = 0;
   // Returns the share groups whose locks keep expiring at workers that are alive, with the numbers of those locks.
   virtual std::map<std::string, std::uint64_t> expiring_locks() const = 0;
+  virtual HttpWorkersByGroup http_workers() const = 0;
+  // Returns the first few of a share group's unfinished jobs, or nullopt unless this node is the leader.
+  virtual std::optional<std::vector<UnfinishedJob>> unfinished_jobs(std::string_view group) const = 0;
 };
 
 // The function is empty at a node without the Kafka front end.

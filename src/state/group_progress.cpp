@@ -2,6 +2,9 @@
 
 #include <algorithm>
 
+#include "protocol/group_configs.hpp"
+#include "protocol/topic_configs.hpp"
+
 namespace bellwether::state {
 namespace {
 
@@ -26,6 +29,21 @@ std::uint64_t deleted_unfinished(const ConsumerGroup& group, const CommittedOffs
   const std::uint64_t deleted = partition.gaps.count(committed.next, partition.deleted_end);
   if (!group.is_share() || deleted == 0) return deleted;
   return ShareWindow::decode(committed.text()).lag(committed.next, partition.gaps, 0, partition.deleted_end);
+}
+
+std::pair<std::uint64_t, const TopicsView::Topic*> letters_to_redrive(const ConsumerGroup& group,
+                                                                      const ConsumerGroups& groups,
+                                                                      const TopicsView& topics) {
+  const std::string_view name = find_config(group.configs(), dead_letter_topic_config).value_or("");
+  const auto topic = std::ranges::lower_bound(topics.topics(), name, {}, &TopicsView::Topic::name);
+  if (topic == topics.topics().end() || topic->name != name) return {0, nullptr};
+  const ConsumerGroup* redrive = groups.find(group.name() + std::string(redrive_group_suffix));
+  std::uint64_t letters = 0;
+  for (const TopicsView::Partition& partition : topics.partitions_of(*topic)) {
+    const CommittedOffset* committed = redrive == nullptr ? nullptr : redrive->find(partition.id);
+    letters += partition.kept_from(committed == nullptr ? partition.first : committed->next);
+  }
+  return {letters, &*topic};
 }
 
 ShareJobs& ShareJobs::operator+=(const ShareJobs& more) {

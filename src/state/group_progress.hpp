@@ -8,6 +8,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "state/share_window.hpp"
 #include "state/topics_view.hpp"
@@ -29,6 +30,12 @@ struct LockCount {
 };
 // These are the numbers of locked records, by group and partition. Only the leader knows them (QU6).
 using LockCounts = std::optional<std::map<std::string, std::map<PartitionId, LockCount>>>;
+
+// Returns how many letters in the group's dead-letter topic `bellwetherctl redrive` has not passed yet, and the topic.
+// The topic is null if the group has none, or if it does not exist.
+std::pair<std::uint64_t, const TopicsView::Topic*> letters_to_redrive(const ConsumerGroup& group,
+                                                                      const ConsumerGroups& groups,
+                                                                      const TopicsView& topics);
 
 struct ShareJobs {
   // If the locks are unknown, the running jobs count as waiting.

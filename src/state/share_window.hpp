@@ -39,14 +39,14 @@ struct ShareTotals {
 struct ShareWindow {
   struct Run {
     ShareRecord record;
-    std::uint32_t length = 0;
+    std::uint64_t length = 0;
   };
 
   ShareTotals totals;
   // The runs begin at the start. No attempt has ended for the records after them.
   std::vector<Run> runs;
 
-  void append(ShareRecord record, std::uint32_t count = 1) {
+  void append(ShareRecord record, std::uint64_t count = 1) {
     if (runs.empty() || runs.back().record != record) runs.push_back({record});
     runs.back().length += count;
   }
@@ -65,6 +65,12 @@ struct ShareWindow {
   std::uint64_t retried() const;
   // Returns the distance from the start to the end of the last record whose attempt has ended.
   std::uint64_t length() const;
+  // Returns how many of these records are not done.
+  std::uint64_t open_records() const;
+  // Returns one for each record that is not done, plus the bytes of the done runs. The weight bounds the size of the
+  // metadata, and finishing a record never raises it (QU18).
+  std::uint64_t weight() const;
+  static std::uint32_t weight_of_done_run(std::uint64_t length);
 };
 
 }  // namespace bellwether::state

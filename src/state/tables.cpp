@@ -6,6 +6,7 @@
 #include "base/assert.hpp"
 #include "base/checksum.hpp"
 #include "protocol/command.hpp"
+#include "protocol/group_configs.hpp"
 #include "protocol/login_revocation.hpp"
 #include "protocol/topic_name.hpp"
 #include "state/epochs.hpp"
@@ -20,8 +21,9 @@ constexpr std::uint64_t leaderships_passed_over = 1'000;
 
 std::uint32_t level_for_commands(const Bytes& commands, std::uint32_t present) {
   const auto bytes = commands.span();
-  const bool has_groups = present < jobs_level && command::has_one_for_readers(bytes);
-  if (has_groups && command::has_one_for_jobs(bytes)) return jobs_level;
+  const bool has_groups = present < sparse_windows_level && command::has_one_for_readers(bytes);
+  if (has_groups && command::has_one_for_window_mode(bytes)) return sparse_windows_level;
+  if (has_groups && present < jobs_level && command::has_one_for_jobs(bytes)) return jobs_level;
   if (has_groups && present < share_groups_level && command::has_one_for_share_groups(bytes))
     return share_groups_level;
   if (present < login_revocations_level && command::has_one_for_logins(bytes)) return login_revocations_level;

@@ -2,11 +2,14 @@
 import collections
 import contextlib
 import random
+import signal
+import subprocess
 import time
 from collections.abc import Callable, Sequence
 from typing import Any
 
 from clients import Client
+from harness import processes
 from harness.cluster import Cluster
 from harness.curl import curl
 from harness.waiting import DEADLINE_S, until
@@ -33,6 +36,10 @@ JOB_CONFIGS = {"share.retry.backoff.ms": 50, "share.worker.max.record.locks": 10
 TYPES: dict[Verdict, int] = {"accept": ACCEPT, "release": RELEASE, "reject": REJECT}
 # Every worker releases a job with this suffix, so the job uses up its attempts.
 HOPELESS = b" hopeless"
+# No worker finishes a job with this suffix, so each of its attempts ends with the lock or a time limit.
+ENDLESS = b" endless"
+# An endless job and so many others overtake the 4,000 offsets that the first format of a stored window spans.
+BURST_JOBS = 4500
 # Java's client throws at any other error of a partition (QU9).
 FETCH_ERRORS = {0, 3, 6, 29, 56, 100}
 TOPIC_ALREADY_EXISTS = 36
@@ -69,6 +76,7 @@ def has_http_workers(cluster: Cluster) -> bool:
 
 class JobProducer(Client):
     every_s = RETRY_S
+    has_bursts = False
 
     def __init__(self, history: QueueHistory, *arguments: Any) -> None:
         super().__init__(*arguments)
@@ -83,6 +91,10 @@ class JobProducer(Client):
         partition = self.random.randrange(PARTITIONS)
         values = [b"%d%s" % (self.asked + number, HOPELESS * (self.random.random() < 0.02))
                   for number in range(self.random.randint(1, 16))]
+        if self.has_bursts and self.random.random() < 0.002:
+            values = [b"%d%s" % (self.asked + number, ENDLESS * (number == 0)) for number in range(BURST_JOBS)]
+        elif self.random.random() < 0.02:
+            values[0] = b"%d%s" % (self.asked, ENDLESS)
         self.asked += len(values)
         part = part_in(kafka.ask(PRODUCE, 9, topics=one_part(JOBS, index=partition, records=batch(values))))
         if part["error"]:
@@ -138,7 +150,8 @@ class UnreliableHttpWorker(UnreliableWorker):
             self.anywhere().settle("renew", jobs)
         by_verdict = collections.defaultdict(list)
         for job in jobs:
-            by_verdict[self.verdict_on(job["message"].encode())].append(job)
+            if not job["message"].encode().endswith(ENDLESS):
+                by_verdict[self.verdict_on(job["message"].encode())].append(job)
         for verdict, chosen in by_verdict.items():
             if self.crashes():
                 return
@@ -190,7 +203,8 @@ class UnreliableKafkaWorker(UnreliableWorker):
         self.stall_sometimes()
         by_verdict = collections.defaultdict(list)
         for job in jobs:
-            by_verdict[self.verdict_on(job.value or b"")].append(job)
+            if not (job.value or b"").endswith(ENDLESS):
+                by_verdict[self.verdict_on(job.value or b"")].append(job)
         for verdict, chosen in by_verdict.items():
             if self.crashes():
                 self.crash()
@@ -216,6 +230,52 @@ class UnreliableKafkaWorker(UnreliableWorker):
         self.worker.disconnect()
 
 
+class RedeployedWorker(UnreliableWorker):
+    """Runs `bellwetherctl work` for a few seconds at a time, and stops it with SIGTERM."""
+
+    SCRIPT = ('job=$(cat); echo "$BELLWETHER_JOB_PARTITION $BELLWETHER_JOB_OFFSET $BELLWETHER_JOB_ATTEMPT $job" >>runs;'
+              ' case $job in *hopeless) exit 1;; *endless) exec sleep 600;; *) sleep 0.1;; esac')
+
+    def __init__(self, cluster: Cluster, history: QueueHistory, name: str, seed: int) -> None:
+        super().__init__(history, name, cluster.nodes, seed)
+        self.folder = cluster.directory / name
+        self.folder.mkdir()
+        self.command = [cluster.program("bellwetherctl"), "work", JOBS, "--group", GROUP, "--parallel", 3,
+                        "--time-limit", f"{LOCK_S + 1}s", "--timeout", 2,
+                        *(word for address in self.addresses for word in ("--clusterip", address)),
+                        "--", "sh", "-c", self.SCRIPT]
+
+    def step(self) -> None:
+        (self.folder / "runs").write_bytes(b"")
+        began = time.monotonic()
+        with (self.folder / "said").open("wb") as said:
+            worker = processes.start(self.command, cwd=self.folder, stdout=subprocess.DEVNULL, stderr=said)
+        self.stopped.wait(self.random.uniform(1, 6))
+        worker.send_signal(signal.SIGTERM)
+        status = worker.wait(DEADLINE_S)
+        self.mishaps["stops"] += 1
+        # A worker that exits without this complaint has a response to each of its accepts.
+        is_sure = status == 0 and b"cannot accept" not in (self.folder / "said").read_bytes()
+        is_sure = is_sure and self.time_limits_are_those_of_endless_jobs()
+        for line in (self.folder / "runs").read_bytes().splitlines():
+            partition, offset, attempt, value = line.split(b" ", 3)
+            job = JobId(int(partition), int(offset))
+            self.history.deliveries.append(Delivery(job, value, int(attempt), began))
+            if not value.endswith((HOPELESS, ENDLESS)):
+                confirmed = time.monotonic() if is_sure else None
+                self.history.acknowledgements.append(Acknowledgement(job, "accept", int(attempt), confirmed))
+
+    def time_limits_are_those_of_endless_jobs(self) -> bool:
+        """On a busy machine an ordinary job may reach the limit, too, and is then released."""
+        return ((self.folder / "said").read_bytes().count(b"has reached its time limit")
+                == (self.folder / "runs").read_bytes().count(ENDLESS))
+
+
+def has_window_modes(cluster: Cluster) -> bool:
+    return b"--time-limit" in subprocess.run([cluster.program("bellwetherctl"), "work", "--help"],
+                                             capture_output=True, check=False).stdout
+
+
 class WorkQueue:
     def __init__(self, cluster: Cluster, seed: int) -> None:
         self.history = QueueHistory()
@@ -226,6 +286,12 @@ class WorkQueue:
             kinds += [UnreliableHttpWorker] * HTTP_WORKERS
             self.configs = {**CONFIGS, **JOB_CONFIGS}
         self.workers = [kind(self.history, f"worker{number}", cluster.nodes, seed) for number, kind in enumerate(kinds)]
+        if has_window_modes(cluster):
+            self.workers += [RedeployedWorker(cluster, self.history, f"work{number}", seed) for number in range(2)]
+            # A quarter of the seeds keep the default mode.
+            if seed % 4 != 0:
+                self.configs = {**self.configs, "share.window.mode": "unfinished"}
+                self.producer.has_bursts = True
         self.clients = [self.producer, *self.workers]
         self.retry(self.create, "the queue is created")
 
@@ -276,5 +342,7 @@ class WorkQueue:
         return not part["error"]
 
     def summary(self) -> str:
-        crashes, stalls = (sum(worker.mishaps[name] for worker in self.workers) for name in ("crashes", "stalls"))
-        return f"{self.history.summary()}; workers crashed {crashes} times and stalled {stalls} times"
+        crashes, stalls, stops = (sum(worker.mishaps[name] for worker in self.workers)
+                                  for name in ("crashes", "stalls", "stops"))
+        return (f"{self.history.summary()}; workers crashed {crashes} times, stalled {stalls} times, "
+                f"and were stopped {stops} times")

@@ -217,7 +217,7 @@ const std::vector<Route> all = with_older_paths({
           Method::get,
           Right::token,
           show_reader,
-          {.judges_grant = true, .parameters = "local"}},
+          {.judges_grant = true, .parameters = "local,jobs,idle"}},
     Route{"/v1/groups/{group}", Method::put, Right::read, configure_group, {.parameters = ""}},
     Route{"/v1/groups/{group}", Method::remove, Right::read, remove_reader, {.parameters = ""}},
     Route{
@@ -225,9 +225,10 @@ const std::vector<Route> all = with_older_paths({
     Route{"/v1/groups/{group}/{topic}", Method::put, Right::read, move_reader, {.parameters = ""}},
     worker_route("/v1/groups/{group}/{topic}/take", "limit,wait"),
     worker_route("/v1/groups/{group}/{topic}/accept", "receipt"),
-    worker_route("/v1/groups/{group}/{topic}/release", "receipt"),
-    worker_route("/v1/groups/{group}/{topic}/reject", "receipt"),
+    worker_route("/v1/groups/{group}/{topic}/release", "receipt,reason,delay,unstarted"),
+    worker_route("/v1/groups/{group}/{topic}/reject", "receipt,reason"),
     worker_route("/v1/groups/{group}/{topic}/renew", "receipt"),
+    worker_route("/v1/groups/{group}/{topic}/claim", "holder,for"),
 });
 
 // A word in braces stands for any one name, an empty one too. Whether there is such a thing is looked up when the call is answered.

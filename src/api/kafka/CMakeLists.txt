@@ -12,7 +12,7 @@ bellwether_layer(kafka
     groups/partition_coverage.cpp
     groups/assignors.cpp groups/consumer_describe.cpp groups/consumer_protocol_group.cpp groups/consumer_heartbeat.cpp
     groups/consumer_record.cpp groups/topic_regex.cpp groups/topic_table.cpp
-    share/dead_letters.cpp share/job_calls.cpp share/job_packing.cpp share/node_share_host.cpp share/share_call.cpp
+    share/dead_letters.cpp share/idle_wait.cpp share/job_calls.cpp share/job_packing.cpp share/node_share_host.cpp share/share_call.cpp
     share/share_describe.cpp share/share_fetch.cpp share/share_group.cpp
     share/share_heartbeat.cpp share/share_members.cpp share/share_messages.cpp share/share_partition.cpp share/share_queue.cpp
     share/share_record.cpp share/share_resets.cpp share/share_sessions.cpp

@@ -80,7 +80,10 @@ Monitor::Facts Monitor::gather() const {
               history_,
               Time::clock::now()};
   if (topics.allows_share_groups()) facts.topics.dead_letter_topics = dead_letter_topics_in(topics.logs());
-  if (const auto groups = service_.group_members()) facts.topics.expiring_locks = groups->expiring_locks();
+  if (const auto groups = service_.group_members()) {
+    facts.topics.expiring_locks = groups->expiring_locks();
+    if (topics.allows_share_groups()) facts.topics.http_workers = groups->http_workers();
+  }
   facts.first_offsets.reserve(topics.logs().named_partitions() + 1);
   for (const auto& [name, topic] : topics.logs().all()) {
     for (const PartitionId id : topic.partitions)
@@ -155,7 +158,24 @@ void Monitor::log_expired(const service::Vitals& vitals) {
   }
 }
 
+// The first look at the groups is the baseline of their failed jobs, so a job that fails before it is never reported.
+void Monitor::look_once_in_sync(Time at_latest) {
+  static constexpr std::chrono::milliseconds checked_every{20};
+  timer_.expires_after(checked_every);
+  timer_.async_wait([weak = weak_from_this(), at_latest](const std::error_code& error) {
+    const auto self = weak.lock();
+    if (!self || error) return;
+    const bool is_in_sync = self->service_.sync_state() == service::SyncState::in_sync;
+    // A look that has found the member behind after all is not repeated at once.
+    if (!(is_in_sync && self->may_hurry_at_ <= Time::clock::now()) && Time::clock::now() < at_latest)
+      return self->look_once_in_sync(at_latest);
+    self->may_hurry_at_ = Time::clock::now() + 10 * checked_every;
+    self->look();
+  });
+}
+
 void Monitor::look_later(std::chrono::seconds pause) {
+  if (!history_->has_seen_groups) return look_once_in_sync(Time::clock::now() + pause);
   timer_.expires_after(pause);
   timer_.async_wait([weak = weak_from_this()](const std::error_code& error) {
     if (const auto self = weak.lock(); self && !error) self->look();

@@ -32,6 +32,7 @@ class Monitor : public service::ProblemList, public std::enable_shared_from_this
 
   Facts gather() const;
   void look_later(std::chrono::seconds pause = std::chrono::seconds(5));
+  void look_once_in_sync(Time at_latest);
   void log_expired(const service::Vitals& vitals);
   void look();
 

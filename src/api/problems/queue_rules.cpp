@@ -126,8 +126,11 @@ Problem problem_of_lost_jobs(const state::ConsumerGroup& group, const std::strin
 
 // A group that skips jobs by design has a silence of dead-letter-topic.
 void check_failed_jobs(const state::ConsumerGroup& group, const std::string& topic, std::uint64_t skipped,
-                       std::uint64_t dead_letters, Report& report) {
+                       std::uint64_t dead_letters, const TopicFacts& facts, Report& report) {
   if (report.is_silenced(Kind::dead_letter_topic, group.name(), {})) skipped = 0;
+  // Letters that were redriven or deleted need no further action.
+  const auto [remaining, letters_topic] = state::letters_to_redrive(group, facts.groups, facts.topics);
+  if (letters_topic != nullptr && remaining == 0) dead_letters = 0;
   if (skipped + dead_letters == 0) return;
   Problem problem{
       .kind = Kind::failed_jobs,
@@ -138,11 +141,16 @@ void check_failed_jobs(const state::ConsumerGroup& group, const std::string& top
       .topic = topic,
       .group = group.name(),
       .inspect = command_on("group", group.name())};
+  if (letters_topic != nullptr && remaining < dead_letters)
+    problem.summary += ", and has " + plural(remaining, "dead letter") + " left to redrive";
   if (skipped > 0) {
     problem.summary += ", and has skipped " + std::to_string(skipped) + " of them without a dead letter";
-    problem.advice =
-        "Find the cause in the workers' logs. To keep failed jobs and to survive outages, give the group a "
-        "dead-letter topic and a back-off, as docs/queues.md describes:";
+    problem.advice = !ShareSettings(group.configs()).dead_letter_topic.empty()
+                         ? "Find the cause in the workers' logs. The leader's log says why the group's "
+                           "dead-letter topic has not taken their letters:"
+                         : "Find the cause in the workers' logs. To keep failed jobs and to survive outages, "
+                           "give the group a "
+                           "dead-letter topic and a back-off, as docs/queues.md describes:";
     problem.command = std::exchange(problem.inspect, {});
   }
   report.add(std::move(problem));
@@ -166,7 +174,26 @@ std::pair<std::string, History::QueueProgress> progress_of(const state::Consumer
 }
 
 bool has_full_window(const state::ConsumerGroup& group, const state::CommittedOffset& start) {
-  return state::ShareWindow::decode(start.text()).length() >= ShareSettings(group.configs()).window;
+  const auto window = state::ShareWindow::decode(start.text());
+  const ShareSettings settings(group.configs());
+  if (!settings.counts_unfinished) return window.length() >= settings.window;
+  return window.open_records() >= settings.window || window.weight() >= share_window_max;
+}
+
+bool is_overtaken(const state::ConsumerGroup& group, const state::CommittedOffset& start) {
+  const auto window = state::ShareWindow::decode(start.text());
+  return window.length() > window.open_records() && ShareSettings(group.configs()).counts_unfinished;
+}
+
+std::chrono::milliseconds longest_job_of(const state::ConsumerGroup& group) {
+  const ShareSettings settings(group.configs());
+  const auto last_retry = static_cast<std::uint8_t>(settings.attempts - 1);
+  return settings.attempts *
+         std::chrono::milliseconds(std::int64_t{settings.lock_ms} + settings.backoff_after(last_retry));
+}
+
+bool may_have_http_workers(const state::ConsumerGroup& group, const TopicFacts& facts) {
+  return group.is_share() && (!facts.http_workers || facts.http_workers->contains(group.name()));
 }
 
 std::chrono::milliseconds longest_quiet_of(const state::ConsumerGroup& group) {
@@ -195,9 +222,13 @@ void advise_workers(const state::ConsumerGroup& group, const state::CommittedOff
     return;
   }
   stall.advice =
+      std::string(group.members() == 0 ? "Start workers if none is running. " : "") +
       "Check the workers' logs, and restart a worker that hangs or keeps renewing a lock. A reset would "
       "repeat finished jobs. To see the workers and their running jobs:";
-  stall.command = command_on("group", group.name());
+  // The plain view lists the members, which explains a stall unless jobs pass each other or the workers use HTTP.
+  const bool needs_list = group.members() == 0 || ShareSettings(group.configs()).counts_unfinished;
+  stall.command =
+      needs_list ? command_on("group", group.name(), "--jobs") : command_on("group", group.name());
 }
 
 }  // namespace bellwether::problems

@@ -22,16 +22,22 @@ History::LostJobs lost_jobs_of(const state::ConsumerGroup& group, const state::C
 Problem problem_of_lost_jobs(const state::ConsumerGroup& group, const std::string& topic, std::uint64_t jobs);
 // Reports the recent jobs that a group has skipped, or has made dead letters of, in one topic.
 void check_failed_jobs(const state::ConsumerGroup& group, const std::string& topic, std::uint64_t skipped,
-                       std::uint64_t dead_letters, Report& report);
+                       std::uint64_t dead_letters, const TopicFacts& facts, Report& report);
 
 // Returns an entry of History::queue_progress for the group and the topic with this index.
 std::pair<std::string, History::QueueProgress> progress_of(const state::ConsumerGroup& group,
                                                            const state::TopicsView& topics, std::size_t topic,
                                                            const History& history, Time now);
-// Returns true if the partition delivers nothing more until its oldest unfinished job ends.
+// Returns true if the partition delivers nothing more until one of its unfinished jobs ends.
 bool has_full_window(const state::ConsumerGroup& group, const state::CommittedOffset& start);
 // Returns how long a share group may store nothing, because a job runs, waits for its retry, or is delayed.
 std::chrono::milliseconds longest_quiet_of(const state::ConsumerGroup& group);
+
+// Returns true if the group's window counts unfinished jobs, and jobs after this start are done.
+bool is_overtaken(const state::ConsumerGroup& group, const state::CommittedOffset& start);
+// Returns how long a job takes at most if it uses all its attempts, and renews no lock.
+std::chrono::milliseconds longest_job_of(const state::ConsumerGroup& group);
+bool may_have_http_workers(const state::ConsumerGroup& group, const TopicFacts& facts);
 
 // Completes the problem of a stalled share group that has workers. `is_dropped` says that none subscribes to the topic.
 void advise_workers(const state::ConsumerGroup& group, const state::CommittedOffset& start, bool is_dropped,

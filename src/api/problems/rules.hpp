@@ -4,11 +4,13 @@
 
 #include <chrono>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "api/consul/nodes.hpp"
 #include "api/problems/report.hpp"
+#include "service/group_members.hpp"
 #include "service/topic_service.hpp"
 #include "state/topics_view.hpp"
 
@@ -40,6 +42,8 @@ struct History {
     bool is_quiet = false;
     // A share group also makes progress when its window changes.
     std::size_t window_hash = 0;
+    // Records after this start of a share group have been done since this time, whatever else has changed.
+    std::optional<Time> overtaken_since = {};
   };
   struct Loss {
     // The deleted messages before this offset have been counted.
@@ -94,6 +98,8 @@ struct TopicFacts {
   std::map<std::string, bellwether::TopicRules> dead_letter_topics = {};
   // Only the leader has these counts, from service::GroupMembers::expiring_locks().
   std::map<std::string, std::uint64_t> expiring_locks = {};
+  // At a follower, any share group may have such workers.
+  service::HttpWorkersByGroup http_workers = service::HttpWorkersByGroup::value_type();
 };
 
 // These functions fill in `next`, from the facts and the history before them.

@@ -113,6 +113,9 @@ class TopicRules {
   std::optional<Problem> stall_of(const state::ConsumerGroup& group, const state::CommittedOffset& offset,
                                   const Partition& partition, bool is_dropped, Time progress_at,
                                   const Report& report) const;
+  std::optional<Problem> hung_job_of(const state::ConsumerGroup& group, const state::CommittedOffset& start,
+                                     const Partition& partition, const History::Standstill& standstill,
+                                     const Report& report) const;
 
   // Assignments may name far more partitions than there can be committed offsets, so only so many are followed.
   mutable std::uint64_t uncommitted_left_ = state::GroupLimits().places_max;
@@ -166,12 +169,18 @@ History::Standstill TopicRules::standstill_of(const state::ConsumerGroup& group,
                             committed == nullptr};
   if (committed != nullptr && group.is_share())
     fresh.window_hash = std::hash<std::string_view>()(committed->text());
+  if (committed != nullptr && group.is_share() && is_overtaken(group, *committed))
+    fresh.overtaken_since = now_;
   const auto known = history_.standstills.find(group.name());
   if (known == history_.standstills.end() || !known->second.contains(partition.id)) return fresh;
   const History::Standstill& before = known->second.at(partition.id);
+  if (before.offset == fresh.offset && fresh.overtaken_since && before.overtaken_since)
+    fresh.overtaken_since = before.overtaken_since;
   if (before.offset == fresh.offset && before.is_quiet == fresh.is_quiet &&
-      before.window_hash == fresh.window_hash)
-    return before;
+      before.window_hash == fresh.window_hash) {
+    fresh.since = before.since;
+    return fresh;
+  }
   if (committed != nullptr) return fresh;
   return {never_committed, before.offset == never_committed ? before.since : now_};
 }
@@ -248,7 +257,8 @@ void TopicRules::check(const state::OpenTransaction& open, Report& report) const
 
 void TopicRules::advise(const state::ConsumerGroup& group, const state::CommittedOffset& offset,
                         const Partition& partition, bool is_dropped, Problem& stall) const {
-  if (group.is_share() && group.members() > 0) return advise_workers(group, offset, is_dropped, stall);
+  if ((group.is_share() && group.members() > 0) || may_have_http_workers(group, facts_))
+    return advise_workers(group, offset, is_dropped, stall);
   std::string flags = "--topic " + topic_of(partition);
   if (group.members() == 0) {
     stall.summary += " and no Kafka consumer";
@@ -272,6 +282,27 @@ void TopicRules::advise(const state::ConsumerGroup& group, const state::Committe
   stall.command = command_on("group", group.name(), flags);
 }
 
+// A window that counts unfinished jobs goes on past a job that hangs, so its start is the only sign of that job (QU17).
+std::optional<Problem> TopicRules::hung_job_of(const state::ConsumerGroup& group,
+                                               const state::CommittedOffset& start,
+                                               const Partition& partition,
+                                               const History::Standstill& standstill,
+                                               const Report& report) const {
+  if (!standstill.overtaken_since) return std::nullopt;
+  const milliseconds age = time_between(*standstill.overtaken_since, now_);
+  if (!report.has_lasted(age, longest_job_of(group) + stalled_after)) return std::nullopt;
+  Problem stall{.kind = Kind::stalled_group,
+                .summary = "the group " + group.name() + " has not finished the job at offset " +
+                           std::to_string(start.next) + " in partition " + number_of(partition) + " of " +
+                           topic_of(partition) + " for " + age_in_words(age) +
+                           ", although later jobs are done",
+                .advice = "",
+                .topic = topic_of(partition),
+                .age = age};
+  advise_workers(group, start, false, stall);
+  return stall;
+}
+
 // `progress_at` is when a share group has last made progress in any partition of the topic.
 std::optional<Problem> TopicRules::stall_of(const state::ConsumerGroup& group,
                                             const state::CommittedOffset& offset, const Partition& partition,
@@ -292,7 +323,8 @@ std::optional<Problem> TopicRules::stall_of(const state::ConsumerGroup& group,
       group.is_share() && !is_dropped && progress_at > standstill.since && !has_full_window(group, offset);
   const milliseconds age = time_between(awaits_turn ? progress_at : standstill.since, now_);
   const milliseconds allowed = allowed_standstill(group, is_dropped);
-  if (!report.has_lasted(age, standstill.is_quiet ? uncommitted_after : allowed)) return std::nullopt;
+  if (!report.has_lasted(age, standstill.is_quiet ? uncommitted_after : allowed))
+    return hung_job_of(group, offset, partition, standstill, report);
   Problem stall{.kind = Kind::stalled_group,
                 .summary = "the group " + group.name() + " has stayed at offset " +
                            std::to_string(offset.next) + " in partition " + number_of(partition) + " of " +
@@ -386,7 +418,7 @@ void TopicRules::check(const state::ConsumerGroup& group, IdleLosses& idle, Repo
     report.add(std::move(stall));
   }
   for (const auto& [index, loss] : losses) {
-    check_failed_jobs(group, topic_of(*loss.partition), loss.skipped, loss.dead_letters, report);
+    check_failed_jobs(group, topic_of(*loss.partition), loss.skipped, loss.dead_letters, facts_, report);
     if (loss.lost == 0) continue;
     Problem problem =
         loss_of(group, *loss.partition, loss.lost, !assigned.empty() && !assigned.contains(index));

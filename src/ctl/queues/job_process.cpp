@@ -9,11 +9,14 @@
 #include <csignal>
 #include <cstdlib>
 #include <filesystem>
+#include <nlohmann/json.hpp>
 #include <sstream>
 #include <string_view>
 #include <system_error>
 
 #include "base/printable.hpp"
+#include "ctl/commands.hpp"
+#include "json_input/json_fields.hpp"
 
 namespace bellwether::ctl {
 namespace {
@@ -36,7 +39,19 @@ std::vector<std::string> environment_of(const WorkerJob& job) {
   std::vector<std::string> variables = {prefix + "PARTITION=" + std::to_string(job.partition),
                                         prefix + "OFFSET=" + std::to_string(job.offset),
                                         prefix + "ATTEMPT=" + std::to_string(job.attempt)};
-  const std::vector<std::string> own = variables;
+  std::vector<std::string> own = variables;
+  // A failed exec would stop the worker, so a value that an environment cannot hold is left out.
+  const auto add = [&](const std::string& name, const std::optional<std::string>& value) {
+    constexpr std::size_t value_bytes_max = std::size_t{32} * 1024;
+    own.push_back(name + "=");
+    if (!value) return;
+    if (value->size() > value_bytes_max || value->find('\0') != std::string::npos)
+      return warn(name + " is not set for " + name_of_job(job) +
+                  ", because it has a NUL byte or more than 32 KiB");
+    variables.push_back(name + "=" + *value);
+  };
+  add(prefix + "KEY", job.key);
+  add(prefix + "HEADERS", job.headers);
   for (char** variable = environ; *variable != nullptr; ++variable) {
     const std::string_view text = *variable;
     const std::string_view name = text.substr(0, text.find('=') + 1);
@@ -86,6 +101,28 @@ int spawn_with_input(pid_t& process, const std::string& path, std::vector<std::s
 }
 
 }  // namespace
+
+std::optional<std::vector<WorkerJob>> jobs_in(const std::string& lines) try {
+  std::vector<WorkerJob> jobs;
+  std::istringstream text(lines);
+  for (std::string line; std::getline(text, line);) {
+    const auto job = json_input::InputJson::parse(line);
+    auto value = json_input::bytes_in(job, "message", "base64");
+    auto key = json_input::bytes_in(job, "key", "key_base64");
+    if (!value || !key) return std::nullopt;
+    jobs.push_back({job.at("partition"), job.at("offset"), job.at("attempt"), job.at("lock_ms"),
+                    job.at("receipt"), std::move(*value).value_or(""), job.value("time", ""),
+                    *std::move(key)});
+    if (job.contains("headers")) jobs.back().headers = job.at("headers").dump();
+  }
+  return jobs;
+} catch (const nlohmann::json::exception&) {
+  return std::nullopt;
+}
+
+std::string name_of_job(const WorkerJob& job) {
+  return "the job at offset " + std::to_string(job.offset) + " of partition " + std::to_string(job.partition);
+}
 
 Result<std::string> find_program(const std::string& name) {
   std::vector<std::string> candidates;

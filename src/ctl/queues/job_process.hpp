@@ -1,4 +1,4 @@
-// ctl/queues/job_process.hpp: starts the command of `bellwetherctl work` for one job.
+// ctl/queues/job_process.hpp: reads the jobs of `bellwetherctl work`, and starts the command for one of them.
 // Source:  posix_spawn(3), memfd_create(2), execvp(3).
 // Threads: one.
 #pragma once
@@ -6,6 +6,7 @@
 #include <sys/types.h>
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -20,7 +21,16 @@ struct WorkerJob {
   std::uint64_t lock_ms = 0;
   std::string receipt;
   std::string value;
+  // A later topic of the same name has the same offsets, but other times.
+  std::string time = {};
+  std::optional<std::string> key = {};
+  // The headers are the JSON list of `take`.
+  std::optional<std::string> headers = {};
 };
+
+// Returns the jobs in the response to a `take`, or nullopt if the text is no such response.
+std::optional<std::vector<WorkerJob>> jobs_in(const std::string& lines);
+std::string name_of_job(const WorkerJob& job);
 
 // Returns the path of the program, which is looked up in PATH unless its name has a slash.
 // Errors: `no_such_file_or_directory`, or `permission_denied` for a file that cannot be run.

@@ -6,12 +6,14 @@
 
 #include "base/printable.hpp"
 #include "client/offset_commits.hpp"
+#include "ctl/cluster/member_status.hpp"
 #include "ctl/cluster/problems_view.hpp"
 #include "ctl/commands.hpp"
 #include "ctl/topics/queue_view.hpp"
 #include "ctl/topics/topic_commands.hpp"
 #include "protocol/group_configs.hpp"
 #include "settings/shell_word.hpp"
+#include "state/tables.hpp"
 
 namespace bellwether::ctl {
 namespace {
@@ -34,7 +36,17 @@ class QueueSetup {
           "--partitions cannot be used, because the group " + name_ +
               " reads other topics; use bellwetherctl topic TOPIC --partitions N for each of them");
     }
-    return add_configs().and_then([this] { return serves_other_topics() ? Result<void>() : add_topics(); });
+    const bool sets_mode = group_.is_null() || options_.log.configs.contains(std::string(window_mode_config));
+    const std::uint32_t level = sets_mode ? cluster_level() : 0;
+    auto configured = add_configs().and_then([this] { return add_window_mode(); });
+    if (level != 0 && level < state::sparse_windows_level && !config(window_mode_config).empty()) {
+      const std::string line =
+          "raised the cluster to level " + std::to_string(state::sparse_windows_level) +
+          " for share.window.mode, so its members cannot go back to a release without that level";
+      changes_ += line + "\n";
+      if (options_.json) warn(line);
+    }
+    return configured.and_then([this] { return serves_other_topics() ? Result<void>() : add_topics(); });
   }
 
   const std::string& path() const { return path_; }
@@ -43,6 +55,12 @@ class QueueSetup {
   std::string config(std::string_view name) const { return configs_.value(std::string(name), ""); }
 
  private:
+  // Returns 0 if the level is unknown.
+  std::uint32_t cluster_level() const {
+    const auto status = status_of_any(options_);
+    return status ? status->level : 0;
+  }
+
   Result<void> look_at_group() {
     const auto response = ask_http(options_.members, options_.timeout, {.target = path_}, terms_about_logs());
     const auto json = response.and_then(json_about_logs);
@@ -70,9 +88,9 @@ class QueueSetup {
 
   Result<void> put_configs(const Json& edits) {
     const Json body = {{"configs", edits}};
-    return ask_for_json(options_, {"PUT", path_, body.dump()}).map([this](const Json& group) {
-      configs_ = group.at("configs");
-    });
+    return ask_for_json(options_, {"PUT", path_, body.dump()})
+        .map([this](const Json& group) { configs_ = group.at("configs"); })
+        .map_error(explain_config_error);
   }
 
   // Configs may exist before their group, and only a change without edits returns them then.
@@ -92,11 +110,32 @@ class QueueSetup {
       if (config(name) == value) edits.erase(name);
     }
     if (edits.empty()) return {};
+    if (auto stored = put_configs(edits); !stored) return stored;
     if (group_.is_object()) {
       for (const auto& edit : edits.items())
         changes_ += "changed the config " + printable(edit.key()) + " of the group " + name_ + "\n";
     }
-    return put_configs(edits);
+    return {};
+  }
+
+  // A group that exists keeps its mode. During an upgrade a new one does without, because it works that way, too.
+  Result<void> add_window_mode() {
+    const std::string name(window_mode_config);
+    if (group_.is_object() || configs_.contains(name) || options_.log.configs.contains(name)) return {};
+    const Json body = {{"configs", {{name, "unfinished"}}}};
+    const auto response =
+        ask_http(options_.members, options_.timeout, {"PUT", path_, body.dump()}, terms_about_logs());
+    // An older member does not know the config, and a newer one names the older ones.
+    if (response && (response->status == 400 || response->status == 501)) {
+      warn(
+          "a member runs an older release, so a stuck job can hold up this queue. After the upgrade, run:\n  "
+          "bellwetherctl queue " +
+          settings::shell_word(name_) + " --config " + name + "=unfinished");
+      return {};
+    }
+    return response.and_then(json_about_logs).map([this](const std::string& json) {
+      configs_ = Json::parse(json).at("configs");
+    });
   }
 
   Result<void> add_topics() {
@@ -149,7 +188,7 @@ class QueueSetup {
   const std::string path_;
   // The group is null if it did not exist.
   Json group_;
-  Json configs_;
+  Json configs_ = Json::object();
   std::string changes_;
 };
 

@@ -44,6 +44,12 @@ settings::Command define_work(Options& options) {
                         .usual = "1",
                         .help = "run up to N jobs at once",
                         .reader = settings::into_whole_number(options.parallel, 1, parallel_max)});
+  work.flags.push_back(
+      {.names = "--time-limit",
+       .value = "DURATION",
+       .help = "end a job's command after this time, and retry the job (default: no limit)",
+       .reader = settings::into_duration(options.time_limit, std::chrono::seconds(1),
+                                         std::chrono::milliseconds(1), std::chrono::days(365))});
   work.footer =
       "The command gets the job on its standard input. Status 0 accepts the job, 65 rejects it, and any\n"
       "other status has it retried. After SIGTERM the running jobs are finished.\n"

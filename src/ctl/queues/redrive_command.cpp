@@ -15,6 +15,7 @@
 #include "ctl/commands.hpp"
 #include "ctl/complete.hpp"
 #include "ctl/progress_line.hpp"
+#include "ctl/queues/redrive_claim.hpp"
 #include "ctl/topics/queue_view.hpp"
 #include "ctl/topics/topic_commands.hpp"
 #include "ctl/topics/topic_file.hpp"
@@ -65,9 +66,12 @@ class Redrive {
         group_(std::move(group)),
         letters_(std::move(letters)),
         commits_path_(
-            path_in(standard_words, client::path_of_group(name_ + std::string(redrive_group_suffix)))) {}
+            path_in(standard_words, client::path_of_group(name_ + std::string(redrive_group_suffix)))),
+        claim_(options, commits_path_ + "/" + letters_) {}
 
   Result<void> run() {
+    // The offsets are read after the claim, so they include all that an earlier run has done.
+    if (auto claimed = options_.log.dry_run ? Result<void>() : claim_.take(); !claimed) return claimed;
     const auto topic = ask_about_topic(options_, letters_);
     if (!topic) return tl::unexpected(topic.error());
     letters_id_ = topic->id;
@@ -127,7 +131,9 @@ class Redrive {
       if (page->runs.empty()) next = end;
       for_each_log_message(*page, [&](const Stamp& stamp, const TopicMessage& letter) {
         if (!outcome || is_at_limit()) return;
-        if (stamp.offset < end && error_header(letter, "group") == name_) outcome = take(stamp, letter);
+        outcome = claim_.keep();
+        if (outcome && stamp.offset < end && error_header(letter, "group") == name_)
+          outcome = take(stamp, letter);
         if (outcome) next = std::min(stamp.offset + 1, end);
       });
       const Result<void> saved = flush().and_then([&] { return commit(partition, next); });
@@ -216,6 +222,7 @@ class Redrive {
   const Json group_;
   const std::string letters_;
   const std::string commits_path_;
+  RedriveClaim claim_;
   TopicId letters_id_ = no_log_id;
   std::map<std::string, Target> targets_;
   std::uint64_t jobs_ = 0;
@@ -227,12 +234,16 @@ class Redrive {
 
 int run_redrive(const Options& options) {
   const std::string name = printable(options.log.reader);
-  const auto group =
-      ask_for_json(options, {.target = path_in(standard_words, client::path_of_group(options.log.reader))});
+  const std::string path = path_in(standard_words, client::path_of_group(options.log.reader));
+  const auto group = ask_for_json(options, {.target = path});
   if (!group) return not_done(group.error().what);
   if (!is_share_group(*group)) return not_done(name + " is a consumer group, which has no dead letters");
+  // A token that may not read all topics of the group sees no configs, and only a change without edits tells it so.
+  const auto configured =
+      group->contains("configs") ? group : ask_for_json(options, {"PUT", path, R"({"configs":{}})"});
+  if (!configured) return not_done(configured.error().what);
   const std::string letters =
-      group->value("configs", Json::object()).value(std::string(dead_letter_topic_config), "");
+      configured->value("configs", Json::object()).value(std::string(dead_letter_topic_config), "");
   if (letters.empty()) return not_done("the group " + name + " has no dead-letter topic");
   std::optional<Redrive> redrive(std::in_place, options, *group, letters);
   const Result<void> done = redrive->run();

@@ -1,20 +1,23 @@
 // bellwetherctl work: runs a command for each job of a queue, by the calls of HTTP workers (docs/queue-reference.md).
 #include <sys/wait.h>
+#include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <asio/io_context.hpp>
 #include <asio/signal_set.hpp>
+#include <climits>
 #include <csignal>
-#include <map>
+#include <list>
 #include <nlohmann/json.hpp>
-#include <sstream>
 
-#include "base/base64.hpp"
 #include "base/random_name.hpp"
 #include "client/offset_commits.hpp"
 #include "ctl/commands.hpp"
 #include "ctl/http_calls.hpp"
+#include "ctl/queues/job_guard.hpp"
 #include "ctl/queues/job_process.hpp"
+#include "ctl/queues/worker_group.hpp"
 #include "protocol/job_calls.hpp"
 #include "transport/coroutine.hpp"
 
@@ -23,7 +26,10 @@ namespace {
 
 using WorkClock = std::chrono::steady_clock;
 
-constexpr std::chrono::seconds take_waits{20};
+// A worker that stops lets its take finish, because a cancelled one may have locked jobs. So a take waits only briefly.
+constexpr std::chrono::seconds take_waits{2};
+constexpr std::chrono::seconds take_cancelled_after = take_waits + std::chrono::seconds(3);
+constexpr std::chrono::seconds killed_after{5};
 // This is EX_DATAERR of sysexits.h.
 constexpr int rejecting_status = 65;
 
@@ -33,27 +39,9 @@ int cannot_start(const Error& error) {
   return error.code == std::errc::no_such_file_or_directory ? 127 : 126;
 }
 
-Result<std::vector<WorkerJob>> jobs_in(const client::MemberResponse& response) try {
-  std::vector<WorkerJob> jobs;
-  std::istringstream lines(response.body);
-  for (std::string line; std::getline(lines, line);) {
-    const auto job = nlohmann::json::parse(line);
-    std::string value;
-    if (job.contains("base64")) {
-      value = from_base64(job.at("base64").get<std::string>()).value_or("");
-    } else if (!job.at("message").is_null()) {
-      value = job.at("message");
-    }
-    jobs.push_back({job.at("partition"), job.at("offset"), job.at("attempt"), job.at("lock_ms"),
-                    job.at("receipt"), std::move(value)});
-  }
-  return jobs;
-} catch (const nlohmann::json::exception&) {
-  return failure(std::errc::protocol_error, client::words_of_foreign_answer(response));
-}
-
-std::string name_of_job(const WorkerJob& job) {
-  return "the job at offset " + std::to_string(job.offset) + " of partition " + std::to_string(job.partition);
+std::string own_host_name() {
+  std::array<char, HOST_NAME_MAX + 1> name{};
+  return ::gethostname(name.data(), name.size() - 1) == 0 ? name.data() : "an unknown host";
 }
 
 class JobWorker {
@@ -62,11 +50,11 @@ class JobWorker {
       : options_(options),
         program_(std::move(program)),
         topic_(log_name_in(options)),
-        path_(path_in(standard_words,
-                      client::path_of_group(options.log.reader.empty() ? topic_ : options.log.reader)) +
-              "/" + topic_ + "/") {}
+        group_(options.log.reader.empty() ? topic_ : options.log.reader),
+        path_(path_in(standard_words, client::path_of_group(group_)) + "/" + topic_ + "/") {}
 
   int run() {
+    if (const auto started = guard_.start(options_.parallel); !started) return not_done(started.error().what);
     transport::start_coroutine(io_.get_executor(), watch_signals());
     transport::start_coroutine(io_.get_executor(), take_jobs());
     io_.run();
@@ -74,40 +62,73 @@ class JobWorker {
   }
 
  private:
-  // The coroutine of a job has this object while its command runs.
-  struct Process {
-    transport::Wakeup ended;
+  // A job runs until the cluster has its verdict.
+  struct Run {
+    WorkerJob job;
+    transport::Wakeup changed;
+    // The command leads this process group. The id is 0 once the group needs no more signals.
+    pid_t process = 0;
     std::optional<int> status = {};
+    bool has_lock = true;
+    WorkClock::time_point renewed_at = WorkClock::now();
+    // The command has reached its time limit, and what remains of it is killed at this time.
+    std::optional<WorkClock::time_point> killed_at = {};
+    // The command is over, and its verdict is a release.
+    bool is_released = false;
   };
+  using Runs = std::list<Run>;
 
   asio::awaitable<void> watch_signals() {
     for (;;) {
       const auto [error, signal] = co_await signals_.async_wait(transport::as_result);
       if (error) co_return;
-      if (signal == SIGINT && stopping_.is_cancelled()) {
-        for (const auto& [id, process] : processes_) ::kill(-id, SIGINT);
+      if (signal == SIGCHLD) {
+        reap();
+        continue;
       }
-      signal == SIGCHLD ? reap() : stop(0);
+      if (signal == SIGINT && is_stopping_) interrupt();
+      stop(0);
     }
+  }
+
+  void interrupt() {
+    taking_.cancel();
+    for (const Run& run : runs_) signal_group(run, SIGINT);
+  }
+
+  static bool signal_group(const Run& run, int signal) {
+    return run.process != 0 && ::kill(-run.process, signal) == 0;
+  }
+
+  void end_command(Run& run) {
+    if (run.process != 0) guard_.remove(std::exchange(run.process, 0));
+    run.changed.notify();
   }
 
   // As the first process of a container, this program also gets the orphans of its commands.
   void reap() {
     int status = 0;
     for (pid_t id = 0; (id = ::waitpid(-1, &status, WNOHANG)) > 0;) {
-      const auto process = processes_.extract(id);
-      if (process.empty()) continue;
-      process.mapped()->status = WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status);
-      process.mapped()->ended.notify();
+      if (id == guard_.process()) {
+        if (const auto started = guard_.start(options_.parallel); !started)
+          stop(not_done(started.error().what));
+        continue;
+      }
+      const auto run = std::ranges::find(runs_, id, &Run::process);
+      if (run == runs_.end()) continue;
+      run->status = WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status);
+      // A job may leave processes behind, unless it has reached its time limit.
+      if (!run->killed_at) end_command(*run);
     }
   }
 
   void stop(int status) {
     if (status_ == 0) status_ = status;
-    if (stopping_.is_cancelled()) return;
-    if (status == 0 && running_ > 0)
+    if (std::exchange(is_stopping_, true)) return;
+    if (status == 0 && !runs_.empty())
       warn("stopping as soon as the running jobs are finished; another Ctrl-C interrupts them");
-    stopping_.cancel();
+    preparing_.cancel();
+    take_deadline_.emplace(io_.get_executor(), take_cancelled_after, [this] { taking_.cancel(); });
     job_ended_.notify();
   }
 
@@ -121,23 +142,30 @@ class JobWorker {
   }
 
   asio::awaitable<void> take_jobs() {
-    // The first call does not wait, and has a timeout, so that a wrong address or name shows at once.
-    for (bool is_first = true; !stopping_.is_cancelled();) {
-      if (running_ >= options_.parallel) {
+    // The first calls have a timeout, and the first take does not wait, so that a wrong address or name shows at once.
+    CallMember call_member = [this](client::HttpCall call) {
+      return http_->call(std::move(call),
+                         {.until = WorkClock::now() + options_.timeout, .cancellation = preparing_});
+    };
+    const auto failure = co_await prepare_worker_group(std::move(call_member), group_, topic_);
+    if (failure && !is_stopping_) start_jobs(tl::unexpected(*failure));
+    for (bool is_first = true; !is_stopping_;) {
+      const auto running = static_cast<std::uint32_t>(runs_.size());
+      if (running >= options_.parallel) {
         co_await job_ended_.wait();
         continue;
       }
       const std::chrono::seconds wait = is_first ? std::chrono::seconds(0) : take_waits;
-      client::HttpTerms terms{.held = wait, .cancellation = stopping_};
+      client::HttpTerms terms{.held = wait, .cancellation = taking_};
       if (std::exchange(is_first, false)) terms.until = WorkClock::now() + options_.timeout;
       const std::string call =
-          "take?limit=" + std::to_string(std::min(options_.parallel - running_, jobs_per_call_max)) +
+          "take?limit=" + std::to_string(std::min(options_.parallel - running, jobs_per_call_max)) +
           "&wait=" + std::to_string(wait.count()) + "s";
       auto taking = post(call, std::move(terms));
       const client::HttpClient::Outcome response = co_await std::move(taking);
-      if (response || !stopping_.is_cancelled()) start_jobs(response);
+      if (!is_stopping_ || (response && response->status == 200)) start_jobs(response);
     }
-    while (running_ > 0) co_await job_ended_.wait();
+    while (!runs_.empty()) co_await job_ended_.wait();
     io_.stop();
   }
 
@@ -152,71 +180,118 @@ class JobWorker {
       const bool is_missing = response->status == 404 && error.code != std::errc::not_supported;
       return stop(not_done(error.what + (is_missing ? "; bellwetherctl queue NAME creates a queue" : "")));
     }
-    auto jobs = jobs_in(*response);
-    if (!jobs) return stop(not_done(jobs.error().what));
+    auto jobs = jobs_in(response->body);
+    if (!jobs) return stop(not_done(client::words_of_foreign_answer(*response)));
     for (WorkerJob& job : *jobs) {
-      ++running_;
-      transport::start_coroutine(io_.get_executor(), run_job(std::move(job)));
+      if (adopt(job)) continue;
+      runs_.push_back({std::move(job), transport::Wakeup(io_.get_executor())});
+      transport::start_coroutine(io_.get_executor(), run_job(std::prev(runs_.end())));
     }
   }
 
-  asio::awaitable<void> run_job(WorkerJob job) {
-    Process process{transport::Wakeup(io_.get_executor())};
-    if (const auto id = start_job_process(program_, options_.program, job)) {
-      processes_[*id] = &process;
-      co_await keep_lock(job, process);
-    } else {
-      stop(cannot_start(id.error()));
-    }
-    const char* verdict = process.status == 0                  ? "accept"
-                          : process.status == rejecting_status ? "reject"
-                                                               : "release";
-    if (process.status.value_or(0) != 0) {
-      warn("attempt " + std::to_string(job.attempt) + " of " + name_of_job(job) + " has ended with status " +
-           std::to_string(*process.status) +
-           (process.status == rejecting_status ? ", which rejects it" : ""));
-    }
-    co_await settle(job, verdict);
-    --running_;
+  // A new leader, or an expired lock, may bring a job that is still running here. That run goes on with the new receipt.
+  bool adopt(const WorkerJob& job) {
+    const auto run = std::ranges::find_if(runs_, [&job](const Run& other) {
+      // A later attempt of a released job is the retry that the release has asked for.
+      return other.job.partition == job.partition && other.job.offset == job.offset &&
+             other.job.time == job.time && !(other.is_released && job.attempt > other.job.attempt);
+    });
+    if (run == runs_.end()) return false;
+    run->job = job;
+    run->has_lock = true;
+    run->renewed_at = WorkClock::now();
+    run->changed.notify();
+    return true;
+  }
+
+  asio::awaitable<void> run_job(Runs::iterator run) {
+    if (!is_stopping_ && runs_.size() <= options_.parallel) start_command(*run);
+    co_await keep_lock(*run);
+    co_await settle(*run);
+    runs_.erase(run);
     job_ended_.notify();
   }
 
-  // Returns when the command has exited. A renewal is never cancelled, because one that arrived after the release
+  void start_command(Run& run) {
+    const auto id = start_job_process(program_, options_.program, run.job);
+    if (!id) return stop(cannot_start(id.error()));
+    guard_.add(*id);
+    run.process = *id;
+  }
+
+  // Has the command's process group ended at the time limit. This runs in timers, so that no slow renewal delays it.
+  void watch_time(Run& run, std::optional<transport::Deadline>& timer, std::chrono::milliseconds pause) {
+    timer.emplace(io_.get_executor(), pause, [this, &run, &timer] {
+      constexpr std::chrono::milliseconds checked_every{20};
+      if (run.process == 0) return;
+      if (!run.killed_at) {
+        run.killed_at = WorkClock::now() + killed_after;
+        signal_group(run, SIGTERM);
+        // A stopped process handles the signal only when it runs.
+        signal_group(run, SIGCONT);
+      }
+      const bool is_overdue = WorkClock::now() >= *run.killed_at;
+      const bool remains = signal_group(run, is_overdue ? SIGKILL : 0);
+      if (run.status && (is_overdue || !remains)) return end_command(run);
+      watch_time(run, timer, checked_every);
+    });
+  }
+
+  // Returns when the command is over. A renewal is never cancelled, because one that arrived after the release
   // would lock the job again.
-  asio::awaitable<void> keep_lock(WorkerJob& job, Process& process) {
-    bool has_lock = true;
-    auto renewed_at = WorkClock::now();
-    while (!process.status) {
-      const std::chrono::milliseconds interval(job.lock_ms / 3);
+  asio::awaitable<void> keep_lock(Run& run) {
+    std::optional<transport::Deadline> time_limit;
+    if (options_.time_limit) watch_time(run, time_limit, *options_.time_limit);
+    while (run.process != 0) {
+      const std::chrono::milliseconds interval(run.job.lock_ms / 3);
       const auto left =
-          std::chrono::ceil<std::chrono::milliseconds>(renewed_at + interval - WorkClock::now());
-      if (!has_lock || left.count() > 0) {
+          std::chrono::ceil<std::chrono::milliseconds>(run.renewed_at + interval - WorkClock::now());
+      if (!run.has_lock || left.count() > 0) {
         std::optional<transport::Deadline> due;
-        if (has_lock) due.emplace(io_.get_executor(), left, [&process] { process.ended.notify(); });
-        co_await process.ended.wait();
+        if (run.has_lock) due.emplace(io_.get_executor(), left, [&run] { run.changed.notify(); });
+        co_await run.changed.wait();
         continue;
       }
-      renewed_at = WorkClock::now();
-      auto renewing = post("renew?receipt=" + job.receipt, {.until = renewed_at + options_.timeout});
+      run.renewed_at = WorkClock::now();
+      const std::string receipt = run.job.receipt;
+      auto renewing = post("renew?receipt=" + receipt, {.until = run.renewed_at + options_.timeout});
       const client::HttpClient::Outcome response = co_await std::move(renewing);
-      if (!response) continue;
+      if (!response || receipt != run.job.receipt) continue;
       const auto json = json_about_logs(*response);
-      has_lock = json.has_value();
-      if (has_lock) job.lock_ms = nlohmann::json::parse(*json).value("lock_ms", job.lock_ms);
-      if (!has_lock) warn("the lock of " + name_of_job(job) + " cannot be renewed: " + json.error().what);
+      run.has_lock = json.has_value();
+      if (run.has_lock) run.job.lock_ms = nlohmann::json::parse(*json).value("lock_ms", run.job.lock_ms);
+      if (!run.has_lock)
+        warn("the lock of " + name_of_job(run.job) + " cannot be renewed: " + json.error().what);
     }
   }
 
+  // Returns the action and its parameters other than the receipt, and reports a failed attempt.
+  std::pair<std::string, std::string> verdict_on(const Run& run) const {
+    if (!run.status) return {"release", "&unstarted=true"};
+    if (*run.status == 0 && !run.killed_at) return {"accept", ""};
+    const bool rejects = *run.status == rejecting_status && !run.killed_at;
+    const std::string cause = run.killed_at ? "time limit" : "status " + std::to_string(*run.status);
+    warn("attempt " + std::to_string(run.job.attempt) + " of " + name_of_job(run.job) +
+         (run.killed_at ? " has reached its " : " has ended with ") + cause +
+         (rejects ? ", which rejects it" : ""));
+    return {rejects ? "reject" : "release", "&reason=" + client::percent_encoded(cause + " on " + host_)};
+  }
+
   // An accept applies even after its lock has ended, so it is retried for as long as the worker goes on.
-  asio::awaitable<void> settle(const WorkerJob& job, const char* verdict) {
+  asio::awaitable<void> settle(Run& run) {
+    const auto [action, parameters] = verdict_on(run);
+    run.is_released = action == "release";
     for (;;) {
-      const bool is_last = stopping_.is_cancelled();
-      auto settling =
-          post(verdict + ("?receipt=" + job.receipt), {.until = WorkClock::now() + options_.timeout});
+      const bool is_last = is_stopping_;
+      const std::string receipt = run.job.receipt;
+      std::string call = action;
+      call.append("?receipt=").append(receipt).append(parameters);
+      auto settling = post(call, {.until = WorkClock::now() + options_.timeout});
       const client::HttpClient::Outcome response = co_await std::move(settling);
+      if (receipt != run.job.receipt) continue;
       if (response && response->status == 200) co_return;
       if (!response && !is_last && response.error().error.code == std::errc::timed_out) continue;
-      warn(std::string("cannot ") + verdict + " " + name_of_job(job) + ", so it may run again: " +
+      warn("cannot " + action + " " + name_of_job(run.job) + ", so it may run again: " +
            (response ? json_about_logs(*response).error().what : response.error().error.what));
       co_return;
     }
@@ -225,18 +300,22 @@ class JobWorker {
   const Options& options_;
   const std::string program_;
   const std::string topic_;
+  const std::string group_;
   const std::string path_;
+  const std::string host_ = own_host_name();
+  JobGuard guard_;
   client::Members members_{options_.members};
   asio::io_context io_{1};
   asio::signal_set signals_{io_, SIGCHLD, SIGINT, SIGTERM};
   const std::shared_ptr<client::HttpClient> http_ =
       std::make_shared<client::HttpClient>(io_.get_executor(), members_, random_number(),
                                            [](const std::string& reason) { warn(reason + "; retrying"); });
-  const client::Cancellation stopping_;
+  const client::Cancellation preparing_;
+  const client::Cancellation taking_;
+  std::optional<transport::Deadline> take_deadline_;
   transport::Wakeup job_ended_{io_.get_executor()};
-  std::map<pid_t, Process*> processes_;
-  // A job runs until the cluster has its verdict.
-  std::uint32_t running_ = 0;
+  Runs runs_;
+  bool is_stopping_ = false;
   int status_ = 0;
 };
 

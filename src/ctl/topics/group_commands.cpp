@@ -65,6 +65,7 @@ std::string consumers_table(const Json& group) {
 std::string show_group(const Json& group, const Options& options) {
   if (is_share_group(group) && group.contains(standard_words.topics))
     return share_group_tables(group) + consumers_table(group) +
+           (options.log.lists_jobs ? unfinished_jobs_table(group) : "") +
            problems_of("group", options.log.reader, options);
   const FieldNames& words = options.words();
   std::vector<TableRow> rows = {{words.topic, words.partition, words.offset, "end", words.lag}};
@@ -104,6 +105,7 @@ Result<std::string> ask_newer_member(const Options& options, const client::HttpC
                                      const char* action) {
   constexpr int method_not_allowed = 405;
   client::HttpTerms terms = terms_about_logs();
+  if (call.method == "DELETE") terms.held = http_workers_wait;
   terms.is_unsupported = [usual = terms.is_unsupported](const client::MemberResponse& response) {
     return response.status == method_not_allowed || usual(response);
   };
@@ -119,7 +121,7 @@ int set_group_configs(const Options& options, const std::string& path) {
   for (const auto& [name, value] : options.log.configs)
     change["configs"][name] = value.empty() ? Json() : Json(value);
   const auto response = ask_newer_member(options, {"PUT", path, change.dump()}, "configure a group");
-  if (!response) return not_done(response.error().what);
+  if (!response) return not_done(explain_config_error(response.error()).what);
   const Json group = Json::parse(*response);
   if (options.json) return print(group.dump(-1, ' ', true) + "\n");
   const std::string table = configs_table(group);
@@ -130,6 +132,14 @@ int print_groups(const Options& options, const std::string& path, const FormatRe
   const auto response = ask_about_groups(options, options.json ? path_in(options.words(), path) : path);
   if (!response) return not_done(response.error().what);
   return print(options.json ? response->dump(-1, ' ', true) + "\n" : show(*response, options));
+}
+
+int print_group_with_jobs(const Options& options, const std::string& path) {
+  const auto group = ask_about_groups(options, path_in(standard_words, path) + "?jobs=true");
+  if (!group) return not_done(group.error().what);
+  if (!is_share_group(*group))
+    return not_done(printable(options.log.reader) + " is a consumer group, which has no jobs");
+  return print(options.json ? group->dump(-1, ' ', true) + "\n" : show_group(*group, options));
 }
 
 int remove_offsets_in_topic(const Options& options, const std::string& path) {
@@ -159,6 +169,7 @@ int run_reader(const Options& options) {
     });
   }
   if (asked.to || asked.shift) return run_group_reset(options);
+  if (asked.lists_jobs) return print_group_with_jobs(options, path);
   if (asks_for_list(options, path)) return run_readers(options);
   if (!options.has_older_name && !options.json) {
     // Only the newer path tells the consumers.

@@ -20,12 +20,17 @@ Result<std::string> put_for_restore(const Options& options, const std::string& p
 }
 
 Result<void> check_stopped(const Options& options, const std::string& group) {
-  const auto response = ask_http(options.members, options.timeout, {.target = client::path_of_group(group)},
-                                 terms_about_logs());
+  // The member waits until no HTTP worker has called for some seconds, even if the group does not exist.
+  client::HttpTerms terms = terms_about_logs();
+  terms.held = http_workers_wait;
+  const std::string path = client::path_of_group(group) + "?idle=true";
+  const auto response = ask_http(options.members, options.timeout, {.target = path}, terms);
   if (response && response->status == 404) return {};
-  const auto json = response.and_then(json_about_logs);
-  if (!json) return tl::unexpected(json.error());
-  if (Json::parse(*json).at("members") == 0) return {};
+  if (!response || response->status != 409) {
+    const auto json = response.and_then(json_about_logs);
+    if (!json) return tl::unexpected(json.error());
+    if (Json::parse(*json).at("members") == 0) return {};
+  }
   return failure(std::errc::device_or_resource_busy,
                  "the share group " + printable(group) +
                      " has workers, which would repeat every job: stop them first, or restore a copy with "

@@ -6,6 +6,7 @@
 #include "ctl/cluster/reachable_members.hpp"
 #include "ctl/table.hpp"
 #include "ctl/topics/topic_commands.hpp"
+#include "protocol/group_configs.hpp"
 
 namespace bellwether::ctl {
 namespace {
@@ -29,6 +30,33 @@ TableRow with_jobs(TableRow row, const Json& object) {
   for (const char* count : {"waiting", "running", "failed"}) row.push_back(cell(object.at("jobs"), count));
   return row;
 }
+
+bool has_http_workers(const Json& group) {
+  const Json workers = group.value("http_workers", Json());
+  return workers.is_object() && (workers.at("waiting_takes") != 0 || workers.at("held_locks") != 0);
+}
+
+bool has_had_letters(const Json& group) {
+  return group.contains("letters_to_redrive") && group.at("jobs").at("dead_letters") != 0;
+}
+
+// These columns appear only where they have something to say, because few queues have both, and the table is wide.
+struct OptionalColumns {
+  bool http_workers = false;
+  bool letters = false;
+
+  TableRow titles(TableRow row) const {
+    if (http_workers) row.insert(row.end(), {"waiting takes", "held locks"});
+    if (letters) row.emplace_back("to redrive");
+    return row;
+  }
+  TableRow cells(TableRow row, const Json& group) const {
+    const Json workers = group.value("http_workers", Json());
+    if (http_workers) row.insert(row.end(), {cell(workers, "waiting_takes"), cell(workers, "held_locks")});
+    if (letters) row.push_back(cell(group, "letters_to_redrive"));
+    return row;
+  }
+};
 
 std::string lost_jobs_of(const Json& group, const FieldNames& fields) {
   std::string text;
@@ -60,15 +88,18 @@ Result<Json> ask_about_groups(const Options& options, const std::string& path) {
 }
 
 std::string share_groups_table(const Json& groups) {
-  std::vector<TableRow> rows = {{"share group", "workers", "topic", "waiting", "running", "failed"}};
+  const OptionalColumns more{std::any_of(groups.begin(), groups.end(), has_http_workers),
+                             std::any_of(groups.begin(), groups.end(), has_had_letters)};
+  std::vector<TableRow> rows = {
+      more.titles({"share group", "workers", "topic", "waiting", "running", "failed"})};
   std::string notes;
   for (const Json& group : groups) {
     if (!is_share_group(group)) continue;
     notes += lost_jobs_of(group, older_words);
     const std::string name = cell(group, "name"), workers = cell(group, "members");
-    if (group.at("logs").empty()) rows.push_back(with_jobs({name, workers, "-"}, group));
+    if (group.at("logs").empty()) rows.push_back(more.cells(with_jobs({name, workers, "-"}, group), group));
     for (const Json& topic : group.at("logs"))
-      rows.push_back(with_jobs({name, workers, cell(topic, "log")}, topic));
+      rows.push_back(more.cells(with_jobs({name, workers, cell(topic, "log")}, topic), group));
   }
   if (std::any_of(groups.begin(), groups.end(), lacks_running_jobs)) notes += unknown_locks_note;
   return rows.size() == 1 ? "" : as_table(rows) + notes;
@@ -86,10 +117,34 @@ std::string share_group_tables(const Json& group) {
     for (const Json& row : topic.at("offsets")) add_row(topic, row);
   }
   for (const Json& row : group.value("uncommitted", Json::array())) add_row(row, row);
-  return as_table({{"share group", "workers", "waiting", "running", "failed", "dead letters", "skipped"},
-                   summary}) +
+  const OptionalColumns more{has_http_workers(group), has_had_letters(group)};
+  return as_table({more.titles(
+                       {"share group", "workers", "waiting", "running", "failed", "dead letters", "skipped"}),
+                   more.cells(summary, group)}) +
          "\n" + configs_table(group) + as_table(rows) + lost_jobs_of(group, standard_words) +
          (lacks_running_jobs(group) ? unknown_locks_note : "");
+}
+
+std::string unfinished_jobs_table(const Json& group) {
+  if (!group.contains("unfinished")) return "\nthe leader runs an older release, which cannot list jobs\n";
+  if (group.at("unfinished").is_null())
+    return "\nonly the leader lists jobs, and only for a token that may read all topics of the group\n";
+  std::vector<TableRow> rows = {{"topic", "partition", "offset", "state", "attempt", "age"}};
+  for (const Json& job : group.at("unfinished")) {
+    rows.push_back({cell(job, "topic"), cell(job, "partition"), cell(job, "offset"), cell(job, "state"),
+                    cell(job, "attempt"), duration_cell(job, "age_ms")});
+  }
+  return "\n" + (rows.size() == 1 ? "no job is running or waiting for a retry\n" : as_table(rows));
+}
+
+Error explain_config_error(Error error) {
+  for (const ConfigDefinition& definition : group_config_definitions()) {
+    if (error.what.starts_with("there is no group config " + std::string(definition.name) + ";")) {
+      error.what = "a member runs an older release without the group config " + std::string(definition.name) +
+                   ": upgrade every member first";
+    }
+  }
+  return error;
 }
 
 }  // namespace bellwether::ctl

@@ -19,4 +19,9 @@ std::string share_groups_table(const nlohmann::json& groups);
 // Takes the response of /v1/groups/NAME.
 std::string share_group_tables(const nlohmann::json& group);
 
+// Returns the table of the list `unfinished`, or says why there is none.
+std::string unfinished_jobs_table(const nlohmann::json& group);
+// Adds the advice to upgrade if a member has refused a group config that this program knows.
+Error explain_config_error(Error error);
+
 }  // namespace bellwether::ctl

@@ -54,7 +54,10 @@ int remove_if_meant(const Options& options, const std::string& path, const std::
     if (!found) return not_done(found.error().what);
     if (!is_meant(options, "Remove " + what + " with " + loss(*found) + "?")) return 1;
   }
-  const auto answer = ask_for_json(options, {.method = "DELETE", .target = path});
+  client::HttpTerms terms = terms_about_logs();
+  if (path.starts_with("/v1/readers/")) terms.held = http_workers_wait;
+  const auto answer = ask_http(options.members, options.timeout, {.method = "DELETE", .target = path}, terms)
+                          .and_then(json_about_logs);
   if (!answer) return not_done(answer.error().what);
   return print_done(options, what + " is removed");
 }

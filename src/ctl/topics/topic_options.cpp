@@ -237,6 +237,10 @@ settings::Command define_reader(Options& options) {
                          .help = "remove the group and all its committed offsets, or only those in --topic",
                          .reader = settings::into_switch(options.log.removes),
                          .excludes = {"--to", "--shift", "--partition", "--dry-run"}});
+  group.flags.push_back({.names = "--jobs",
+                         .help = "list a share group's jobs that are running or wait for a retry",
+                         .reader = settings::into_switch(options.log.lists_jobs),
+                         .excludes = {"--topic", "--config", "--remove"}});
   group.flags.push_back(yes_flag(options, "do not ask"));
   group.footer =
       "Stop a group's Kafka consumers before you reset or remove it.\n"

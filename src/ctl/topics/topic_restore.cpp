@@ -20,6 +20,7 @@
 #include "protocol/plain_json.hpp"
 #include "records/unpacked.hpp"
 #include "settings/shell_word.hpp"
+#include "state/share_window.hpp"
 #include "storage/files/scratch_directory.hpp"
 
 namespace bellwether::ctl {
@@ -193,6 +194,25 @@ class TopicRestore {
     warn(text);
   }
 
+  // The restore drops the group's windows, so the jobs that were done after a start run again.
+  std::uint64_t repeated_jobs(const std::string& group) const {
+    std::uint64_t jobs = 0;
+    for (const PartitionId id : source_.topic().partitions) {
+      const state::CommittedOffset* start = backed_up_groups().find(group)->find(id);
+      if (start == nullptr) continue;
+      const state::Partition& partition = *source_.state().logs().find(id);
+      const auto window = state::ShareWindow::decode(start->text());
+      jobs += partition.gaps.count(std::max(start->next, partition.first), partition.next) -
+              window.lag(start->next, partition.gaps, partition.first, partition.next);
+    }
+    return jobs;
+  }
+
+  std::string words_of_repeated_jobs(const std::string& group) const {
+    const std::uint64_t jobs = repeated_jobs(group);
+    return jobs == 0 ? "" : "  finished jobs after those, which run again: " + std::to_string(jobs) + "\n";
+  }
+
   std::string in_words() const {
     std::string text = "restored " + count_of_messages(writer_.stored()) + " into " + name_;
     if (const std::uint64_t time_ms = source_.restored().last_time_ms; time_ms > 0)
@@ -200,16 +220,20 @@ class TopicRestore {
     text += keeps_offsets_ ? "\nthe messages have their former offsets\n"
                            : "\nthe messages have new offsets, from 0 and without gaps\n";
     for (const auto& [group, offsets] : groups_)
-      text += is_share(group)
-                  ? "the share group " + printable(group) + " resumes at its oldest unfinished jobs\n"
-                  : "the group " + printable(group) + " resumes at the same messages as before\n";
+      text += is_share(group) ? "the share group " + printable(group) +
+                                    " resumes at its oldest unfinished jobs\n" + words_of_repeated_jobs(group)
+                              : "the group " + printable(group) + " resumes at the same messages as before\n";
     return text;
   }
 
   std::string in_json() const {
     nlohmann::json told = {
         {"stored", writer_.stored()}, {"same_offsets", keeps_offsets_}, {"groups", nlohmann::json::array()}};
-    for (const auto& [group, offsets] : groups_) told["groups"].push_back(group);
+    for (const auto& [group, offsets] : groups_) {
+      told["groups"].push_back(group);
+      if (const std::uint64_t jobs = is_share(group) ? repeated_jobs(group) : 0; jobs > 0)
+        told["repeated_jobs"] = told.value("repeated_jobs", std::uint64_t{0}) + jobs;
+    }
     return told.dump(-1, ' ', true, nlohmann::json::error_handler_t::replace) + "\n";
   }
 

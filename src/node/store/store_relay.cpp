@@ -7,6 +7,7 @@
 #include <variant>
 
 #include "node/report/refusals.hpp"
+#include "protocol/group_configs.hpp"
 #include "protocol/login_revocation.hpp"
 
 namespace bellwether::node {
@@ -31,6 +32,11 @@ void StoreRelay::run(const command::Command& command, service::StoreService::OnO
         refuse_level(engine_.replica(), state::jobs_level, "apply a back-off, a worker limit or a delay");
     if (refused) return done(tl::unexpected(*std::move(refused)));
     call.new_feature = "back-off, worker limits or delays";
+  }
+  if (level < state::sparse_windows_level && command::has_one_for_window_mode(bytes)) {
+    auto refused = refuse_level(engine_.replica(), state::sparse_windows_level, "apply share.window.mode");
+    if (refused) return done(tl::unexpected(*std::move(refused)));
+    call.new_feature = "share.window.mode";
   }
   call.done = std::move(done);
   call.trace = trace;

@@ -53,7 +53,7 @@ class QueueCommands(WorkTest, SharedClusterTest):
         self.assertNotRegex(self.ctl("queue", self.name), "created|changed")
         self.assertEqual({"share.auto.offset.reset": "earliest", "share.retry.backoff.ms": "0",
                           "share.worker.max.record.locks": "1", "errors.deadletterqueue.copy.record.enable": "true",
-                          "errors.deadletterqueue.topic.name": f"{self.name}.dead"},
+                          "errors.deadletterqueue.topic.name": f"{self.name}.dead", "share.window.mode": "unfinished"},
                          self.objects("queue", self.name)[0]["configs"])
         self.assertIn([self.name, "0", self.name, "1", "0", "0"], cells(self.ctl("queues")))
 

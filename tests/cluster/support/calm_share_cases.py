@@ -136,7 +136,8 @@ def share_windows_of_dead_letters(store: FullStore) -> None:
         member.close()
 
 
-@case("call-jobs", *(f"POST /v1/groups/*/*/{action}" for action in ("take", "accept", "release", "reject", "renew")))
+@case("call-jobs", *(f"POST /v1/groups/*/*/{action}"
+                     for action in ("take", "accept", "release", "reject", "renew", "claim")))
 def largest_calls_of_http_workers(store: FullStore) -> None:
     """A follower relays calls of 100 jobs, which fill a response and come from batches as large as the window."""
     def call(query: str) -> bytes:
@@ -149,6 +150,7 @@ def largest_calls_of_http_workers(store: FullStore) -> None:
             receipts = ",".join(json.loads(line)["receipt"] for line in call("take?limit=100&wait=30s").splitlines())
             call(f"renew?receipt={receipts}")
             call(f"{action}?receipt={receipts}")
+        call("claim?holder=1&for=0")
 
 
 @case("Kafka/IncrementalAlterConfigs", "Kafka/DescribeConfigs", "Kafka/AlterConfigs", "Kafka/ListConfigResources")

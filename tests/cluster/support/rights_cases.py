@@ -86,7 +86,9 @@ class Cases:
         """Each action gets a new job, because a finished one cannot be renewed."""
         self.call(Http("POST", "/v1/topics/app-jobs/messages", "hello"))
         target = f"{QUEUE}/{action}"
-        if action != "take":
+        if action == "claim":
+            target += "?holder=1&for=0"
+        elif action != "take":
             target += "?receipt=" + json.loads(self.call(Http("POST", f"{QUEUE}/take?wait=30s")))["receipt"]
         return [Http(way, target) for way in ("POST", "PUT")]
 
@@ -98,7 +100,7 @@ class Cases:
             "append": {"type": "append", "message": "hello"},
             "append with a lock": {"type": "append", "message": "hello",
                                    "lock": {"key": "app/key", "session": self.session}},
-            "backup": {"type": "backup", "level": 10},
+            "backup": {"type": "backup", "level": 11},
             "read": {"type": "read", "log": "app-log"},
             "append-to": {"type": "append-to", "log": "app-log", "message": "hello"},
             "change-log": {"type": "change-log", "action": "set", "log": "app-log"},

@@ -127,6 +127,13 @@ void add_requests(std::vector<Sample>& all) {
        R"({"type":"call-jobs","action":"take","log":"emails","limit":5,"wait_ms":20000,"bytes":7})"});
   all.push_back({JobsRequest{JobsRequest::Action::renew, Bytes::copy_of("mailers"), "emails", 0, 0, {"ab"}},
                  R"({"type":"call-jobs","action":"renew","log":"emails","receipts":["ab"],"bytes":7})"});
+  all.push_back(
+      {JobsRequest{
+           JobsRequest::Action::release, Bytes::copy_of("mailers"), "emails", 0, 0, {"ab"}, "late", 0, true},
+       R"({"type":"call-jobs","action":"release","log":"emails","receipts":["ab"],"reason":"late",)"
+       R"("delay_ms":0,"unstarted":true,"bytes":7})"});
+  all.push_back({JobsRequest{JobsRequest::Action::await_idle, Bytes::copy_of("mailers")},
+                 R"({"type":"call-jobs","action":"await-idle","bytes":7})"});
   all.push_back({BackupRequest{}, R"({"type":"backup"})"});
   all.push_back({BackupRequest{.level = 3}, R"({"type":"backup","level":3})"});
   all.push_back({BackupRequest{.after = 99, .ballot = {4, 0, NodeId{3}}},

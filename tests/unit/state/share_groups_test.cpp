@@ -89,6 +89,30 @@ TEST(ShareGroups, OnlyTheirCommandsNeedTheirLevel) {
     EXPECT_EQ(level_of(ConfigureGroup{"g", name + "=1\n"}), state::jobs_level);
     EXPECT_EQ(level_of(ConfigureGroup{"g", name + "\n"}), state::share_groups_level);
   }
+  EXPECT_EQ(level_of(ConfigureGroup{"g", "share.window.mode=unfinished\n"}), state::sparse_windows_level);
+  EXPECT_EQ(level_of(ConfigureGroup{"g", "share.window.mode\n"}), state::share_groups_level);
+}
+
+TEST(ShareGroups, OnlyAWindowOfOver4000OffsetsHasLongRuns) {
+  EXPECT_EQ((ShareWindow{{}, {{{}, 1}, {{done}, 3'999}}}).encode().front(), 1);
+  const ShareWindow window{{}, {{{}, 1}, {{done}, 0x010203}, {{unfinished, 1}, 1}, {{done}, 8}}};
+  const std::string bytes = '\2' + std::string(25, '\0') + "\xfa\x03\x02\x01\x08\xf7";
+  EXPECT_EQ(window.encode(), bytes);
+  EXPECT_EQ(ShareWindow::decode(bytes).encode(), bytes);
+  EXPECT_EQ(window.weight(), 7U);
+  // A run that is cut off counts as unfinished.
+  EXPECT_EQ(ShareWindow::decode(bytes.substr(0, 28)).length(), 1U);
+}
+
+TEST(ShareGroups, FinishingARecordNeverRaisesTheWeight) {
+  std::vector<std::uint64_t> lengths{0, 1, 7, 8, 9};
+  for (unsigned bits = 7; bits < 63; ++bits)
+    lengths.insert(lengths.end(), {(1ULL << bits) - 1, 1ULL << bits});
+  const auto weight = ShareWindow::weight_of_done_run;
+  for (const std::uint64_t before : lengths) {
+    for (const std::uint64_t after : lengths)
+      EXPECT_LE(weight(before + 1 + after), weight(before) + 1 + weight(after));
+  }
 }
 
 TEST(ShareGroups, AWindowHasTheDocumentedBytes) {

@@ -5,7 +5,7 @@ import { html, patch } from "./dom.js";
 import { openDialog } from "./forms.js";
 import { may } from "./permissions.js";
 import { getProblems, problemList } from "./problems.js";
-import { configsTable, isShare, jobColumns, jobFacts, jobNotes } from "./queues.js";
+import { configsTable, httpWorkersNote, isShare, jobColumns, jobFacts, jobNotes } from "./queues.js";
 import { openReset } from "./reset.js";
 import { historyCard } from "./samples.js";
 import { heldBackIn, heldBackNote } from "./transactions.js";
@@ -40,7 +40,7 @@ function groupLists(ifEmpty) {
     if (holder.hidden) return;
     if (!holder.hasChildNodes()) holder.append(html("h2", {}, "Share groups"), queues.element, notes);
     queues.show(shareGroups);
-    patch(notes, jobNotes({ running: shareGroups[0].jobs.running }));
+    patch(notes, jobNotes({ running: shareGroups[0].jobs.running }), shareGroups.map(httpWorkersNote));
   }
   return { show, content: [consumers.element, holder] };
 }

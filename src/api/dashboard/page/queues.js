@@ -10,9 +10,17 @@ const countIfKnown = (jobs) => (jobs === null ? "–" : count(jobs));
 
 export const jobColumns = ["Waiting", "Running", "Failed"].map((title) => numberColumn(title, ({ jobs }) => jobs[title.toLowerCase()], countIfKnown));
 
-export const jobFacts = ({ jobs, members }) => ({
+// HTTP workers are no members, so only their calls show, and only at the leader.
+const isActive = (http) => Boolean(http) && http.waiting_takes + http.held_locks > 0;
+
+export const httpWorkersNote = ({ name, http_workers: http }) => isActive(http)
+  && quiet([visible(name), ` has HTTP workers, with ${plural(http.waiting_takes, "waiting take")} and ${plural(http.held_locks, "held lock")}.`]);
+
+export const jobFacts = ({ jobs, members, http_workers: http, letters_to_redrive: letters }) => ({
   Waiting: count(jobs.waiting), "Of these, to retry": count(jobs.retrying ?? 0),
   Running: countIfKnown(jobs.running), Failed: count(jobs.failed), "Dead letters": count(jobs.dead_letters), Workers: count(members),
+  ...(isActive(http) && { "Waiting takes": count(http.waiting_takes), "Held locks": count(http.held_locks) }),
+  ...(letters !== undefined && jobs.dead_letters > 0 && { "To redrive": count(letters) }),
 });
 
 export const jobNotes = ({ running, skipped, lost }) => [

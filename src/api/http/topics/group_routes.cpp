@@ -6,12 +6,14 @@
 #include <utility>
 #include <vector>
 
+#include "api/http/query_names.hpp"
 #include "api/http/topics/group_bodies.hpp"
 #include "api/http/topics/groups_json.hpp"
 #include "api/http/topics/topic_call.hpp"
 #include "base/printable.hpp"
 #include "protocol/json_writer.hpp"
 #include "service/audit.hpp"
+#include "service/http_workers.hpp"
 #include "service/lock_counts.hpp"
 #include "service/store_service.hpp"
 #include "settings/suggestion.hpp"
@@ -58,15 +60,30 @@ service::GroupMembers::Decode visible_members(const TopicCall& call, const state
   return [] { return std::vector<service::GroupMember>(); };
 }
 
+// Goes on with `next` once the group has no HTTP workers, whose next take would run every job again (QU20).
+void without_http_workers(const TopicCall::Ptr& call, const std::string& name,
+                          const state::ConsumerGroup* group, TopicCall::Step next) {
+  if (group != nullptr && !group->is_share()) return next(call);
+  service::await_no_http_workers(call->service(), name, call->then(std::move(next)));
+}
+
+bool asks_for(const TopicCall& call, std::string_view flag) {
+  return flag_of(query_value(target_of(call.request()).query, flag).value_or("false")).value_or(false);
+}
+
 // ---- showing
 
 // The committed offsets are read before the partitions' end offsets, so that no committed offset exceeds the end that is shown.
 void with_confirmed_groups(const TopicCall::Ptr& call,
                            std::function<void(const state::ConsumerGroups&, GroupsJson)> done) {
   with_groups(call, [call, done = std::move(done)](const state::ConsumerGroups& groups) {
-    done(groups, GroupsJson(call->topics(), *call->service().logs(), call->grant(),
-                            vocabulary_of(call->request()), service::assigned_topics_at(call->service()),
-                            service::lock_counts_at(call->service(), groups)));
+    GroupsJson text(call->topics(), *call->service().logs(), call->grant(), vocabulary_of(call->request()),
+                    service::assigned_topics_at(call->service()),
+                    service::lock_counts_at(call->service(), groups));
+    const auto source =
+        call->service().logs()->allows_share_groups() ? call->service().group_members() : nullptr;
+    text.add_queue_facts(groups, source ? source->http_workers() : std::nullopt);
+    done(groups, std::move(text));
   });
 }
 
@@ -88,14 +105,14 @@ Refusal absent_group(std::string_view name, std::string_view configs) {
   return refusal;
 }
 
-void begin_to_show_group(const TopicCall::Ptr& call) {
-  const auto name = group_in_path(call->request());
-  if (!name) return call->refuse(name.error());
-  with_confirmed_groups(call, [call, name = *name](const state::ConsumerGroups& groups, GroupsJson text) {
+void show_group(const TopicCall::Ptr& call, const std::string& name) {
+  with_confirmed_groups(call, [call, name](const state::ConsumerGroups& groups, GroupsJson text) {
     const state::ConsumerGroup* group = groups.find(name);
     std::string configs(groups.configs_of(name));
     if (!configs.empty() && !may_see_details(*call, group)) configs.clear();
     if (group == nullptr) return call->refuse(absent_group(name, configs));
+    if (const auto source = call->service().group_members(); source && asks_for(*call, "jobs"))
+      text.list_jobs(may_see_details(*call, group) ? source->unfinished_jobs(name) : std::nullopt);
     const Cost cost{.records = group->offset_count() + group->members() + text.partitions(),
                     .bytes = group->bytes()};
     auto write = [group = *group, configs, text = std::move(text), members = visible_members(*call, group)] {
@@ -104,6 +121,17 @@ void begin_to_show_group(const TopicCall::Ptr& call) {
     call->service().workers().run(cost, std::move(write), [call, name](std::optional<std::string> json) {
       json ? call->answer(*std::move(json)) : call->refuse(no_such_group(name));
     });
+  });
+}
+
+void begin_to_show_group(const TopicCall::Ptr& call) {
+  const auto name = group_in_path(call->request());
+  if (!name) return call->refuse(name.error());
+  if (!asks_for(*call, "idle")) return show_group(call, *name);
+  with_groups(call, [call, name = *name](const state::ConsumerGroups& groups) {
+    if (!may_see_details(*call, groups.find(name))) return show_group(call, name);
+    without_http_workers(call, name, groups.find(name),
+                         [name](const TopicCall::Ptr& same) { show_group(same, name); });
   });
 }
 
@@ -400,21 +428,31 @@ void begin_to_configure_group(const TopicCall::Ptr& call) {
   });
 }
 
+void delete_group(const std::string& name, const TopicCall::Ptr& call) {
+  auto ran = [call, name](const tl::expected<Outcome, ErrorAnswer>& outcome) {
+    call->resume();
+    call->audit(service::audit_of(service::describe(command::DeleteGroup{name}), outcome));
+    if (!outcome) return call->refuse(outcome.error());
+    if (outcome->verdict == Outcome::Verdict::done) return call->answer("{}\n");
+    refuse_change(call, failure_of(*outcome), name);
+  };
+  call->service().store()->run(command::DeleteGroup{name}, call->grant(), std::move(ran),
+                               {.trace = call->request().trace});
+}
+
 void begin_to_remove_group(const TopicCall::Ptr& call) {
   const auto name = group_in_path(call->request());
   if (!name) return call->refuse(name.error());
   // A command for consumer groups raises the cluster's level, which a request for a nonexistent group must not do.
   call->confirm([name = *name](const TopicCall::Ptr& same) {
     if (!same->service().logs()->is_prepared()) return same->refuse(no_such_group(name));
-    auto ran = [same, name](const tl::expected<Outcome, ErrorAnswer>& outcome) {
-      same->resume();
-      same->audit(service::audit_of(service::describe(command::DeleteGroup{name}), outcome));
-      if (!outcome) return same->refuse(outcome.error());
-      if (outcome->verdict == Outcome::Verdict::done) return same->answer("{}\n");
-      refuse_change(same, failure_of(*outcome), name);
-    };
-    same->service().store()->run(command::DeleteGroup{name}, same->grant(), std::move(ran),
-                                 {.trace = same->request().trace});
+    with_groups(same, [same, name](const state::ConsumerGroups& groups) {
+      const state::ConsumerGroup* group = groups.find(name);
+      // The store refuses each of these deletions, and says why.
+      if (group == nullptr || group->members() > 0 || !may_see_details(*same, group))
+        return delete_group(name, same);
+      without_http_workers(same, name, group, std::bind_front(&delete_group, name));
+    });
   });
 }
 
@@ -448,7 +486,12 @@ void delete_offsets(const TopicCall::Ptr& call, const std::string& group,
 void delete_unconsumed_offsets(const TopicCall::Ptr& call, const state::ConsumerGroup& group,
                                const std::string& topic, const std::vector<PartitionId>& partitions) {
   // This is a reset for a share group, so all its workers have to stop.
-  if (group.is_share()) return delete_offsets(call, group.name(), partitions, {.is_share = true});
+  if (group.is_share()) {
+    return without_http_workers(call, group.name(), &group,
+                                [name = group.name(), partitions](const TopicCall::Ptr& same) {
+                                  delete_offsets(same, name, partitions, {.is_share = true});
+                                });
+  }
   const auto source = call->service().group_members();
   if (group.members() == 0 || !source) return delete_offsets(call, group.name(), partitions, {});
   auto look = [members = source->members_of(group), topic] { return may_consume(members(), topic); };

@@ -82,7 +82,36 @@ class GroupsJson::Writer {
     }
     out.word("type", "share");
     add_jobs(total);
+    add_http_workers(group);
+    const auto [letters, topic] = state::letters_to_redrive(group, text_.groups_, text_.view_);
+    if (topic != nullptr && topic->may_be_named) out.number("letters_to_redrive", letters);
+    if (text_.lists_jobs_) add_unfinished();
     return by_topic;
+  }
+
+  void add_http_workers(const state::ConsumerGroup& group) {
+    if (!text_.http_workers_) return void(out.raw("http_workers", "null"));
+    const auto found = text_.http_workers_->find(group.name());
+    const auto workers = found == text_.http_workers_->end() ? service::HttpWorkers() : found->second;
+    out.open_object("http_workers").number("waiting_takes", workers.waiting_takes);
+    out.number("held_locks", workers.held_locks).close_object();
+  }
+
+  void add_unfinished() {
+    if (!text_.jobs_) return void(out.raw("unfinished", "null"));
+    out.open_list("unfinished");
+    for (const service::UnfinishedJob& job : *text_.jobs_) {
+      const state::TopicsView::Partition* partition = lags_.find(job.partition);
+      if (partition == nullptr) continue;
+      const state::TopicsView::Topic& topic = text_.view_.topics()[partition->topic];
+      if (!topic.may_be_named) continue;
+      out.open_object().word("topic", topic.name);
+      out.number("partition",
+                 static_cast<std::uint64_t>(partition - text_.view_.partitions_of(topic).data()));
+      out.number("offset", job.offset).word("state", job.is_running ? "running" : "retrying");
+      out.number("attempt", job.attempt).number("age_ms", job.age_ms).close_object();
+    }
+    out.close_list();
   }
 
   void add_identity(const service::GroupMember& member) {

@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "protocol/field_names.hpp"
@@ -25,6 +26,17 @@ class GroupsJson {
              const service::GrantPtr& grant, const FieldNames& words,
              state::TopicsView::AssignedTopics assigned_topics, state::LockCounts locks = {});
 
+  // Share groups show their HTTP workers, and how far their redrives have come in `groups`.
+  void add_queue_facts(state::ConsumerGroups groups, service::HttpWorkersByGroup http_workers) {
+    groups_ = std::move(groups);
+    http_workers_ = std::move(http_workers);
+  }
+  // Makes of_one() list these jobs. The list is null if they are unknown.
+  void list_jobs(std::optional<std::vector<service::UnfinishedJob>> jobs) {
+    lists_jobs_ = true;
+    jobs_ = std::move(jobs);
+  }
+
   std::size_t partitions() const { return view_.partition_count(); }
   std::string of_all(const state::ConsumerGroups& groups) const;
   // Returns nullopt if the group is not shown.
@@ -39,6 +51,10 @@ class GroupsJson {
   bool sees_all_ = false;
   const FieldNames* words_;
   state::LockCounts locks_;
+  state::ConsumerGroups groups_;
+  service::HttpWorkersByGroup http_workers_;
+  bool lists_jobs_ = false;
+  std::optional<std::vector<service::UnfinishedJob>> jobs_;
 };
 
 std::string json_of_group_configs(std::string_view name, std::string_view configs);

@@ -2,17 +2,42 @@
 
 #include <algorithm>
 #include <array>
+#include <optional>
 #include <string>
 
 #include "api/http/calls.hpp"
 #include "api/http/query_names.hpp"
 #include "api/http/topics/group_bodies.hpp"
 #include "api/http/topics/topic_bodies.hpp"
+#include "base/printable.hpp"
 #include "protocol/job_calls.hpp"
 #include "settings/amount.hpp"
 
 namespace bellwether::http {
 namespace {
+
+// Returns nullopt unless the value is a duration of at most `ms_max`. A bare number counts seconds.
+std::optional<std::uint64_t> milliseconds_in(std::string_view value, std::uint64_t ms_max) {
+  const auto duration = settings::read_duration(decoded(value), std::chrono::seconds(1));
+  if (!duration || *duration > std::chrono::milliseconds(ms_max)) return std::nullopt;
+  return static_cast<std::uint64_t>(std::chrono::ceil<std::chrono::milliseconds>(*duration).count());
+}
+
+// Libraries encode a blank as a plus sign. The reason travels in JSON, so bytes that are not UTF-8 are replaced.
+std::string reason_in(std::string_view query) {
+  std::string encoded(query_value(query, "reason").value_or(""));
+  std::ranges::replace(encoded, '+', ' ');
+  const std::string text = decoded(encoded);
+  std::string reason;
+  for (std::string_view rest = text; !rest.empty();) {
+    const std::size_t length = utf8_length(rest);
+    const std::string_view character = length == 0 ? "\xEF\xBF\xBD" : rest.substr(0, length);
+    if (reason.size() + character.size() > job_reason_bytes_max) break;
+    reason += character;
+    rest.remove_prefix(std::max<std::size_t>(length, 1));
+  }
+  return reason;
+}
 
 tl::expected<JobsRequest, Refusal> with_take_parameters(JobsRequest call, std::string_view query) {
   constexpr std::array<std::string_view, 2> parameters = {"limit", "wait"};
@@ -20,11 +45,29 @@ tl::expected<JobsRequest, Refusal> with_take_parameters(JobsRequest call, std::s
   call.limit = number_of(query_value(query, "limit").value_or("1")).value_or(0);
   if (call.limit < 1 || call.limit > jobs_per_call_max)
     return not_understood("limit is not a number from 1 to 100", "take more jobs by several calls");
-  const auto wait =
-      settings::read_duration(decoded(query_value(query, "wait").value_or("0")), std::chrono::seconds(1));
-  if (!wait || *wait > std::chrono::milliseconds(job_wait_ms_max))
-    return not_understood("wait is not a duration of at most 60s", "write wait=20s");
-  call.wait_ms = static_cast<std::uint64_t>(std::chrono::ceil<std::chrono::milliseconds>(*wait).count());
+  const auto wait_ms = milliseconds_in(query_value(query, "wait").value_or("0"), job_wait_ms_max);
+  if (!wait_ms) return not_understood("wait is not a duration of at most 60s", "write wait=20s");
+  call.wait_ms = *wait_ms;
+  return call;
+}
+
+tl::expected<JobsRequest, Refusal> with_claim_parameters(JobsRequest call, std::string_view query) {
+  call.holder = number_of(query_value(query, "holder").value_or("")).value_or(0);
+  call.delay_ms = milliseconds_in(query_value(query, "for").value_or(""), job_wait_ms_max);
+  if (call.holder == 0 || !call.delay_ms)
+    return not_understood("a claim needs a positive holder, and a duration of at most 60s",
+                          "write holder=7&for=15s");
+  return call;
+}
+
+tl::expected<JobsRequest, Refusal> with_release_parameters(JobsRequest call, std::string_view query) {
+  if (const auto delay = query_value(query, "delay")) {
+    call.delay_ms = milliseconds_in(*delay, job_delay_ms_max);
+    if (!call.delay_ms) return not_understood("delay is not a duration of at most 1h", "write delay=10m");
+  }
+  const auto is_unstarted = flag_of(query_value(query, "unstarted").value_or("false"));
+  if (!is_unstarted) return not_understood("unstarted is neither true nor false", "write unstarted=true");
+  call.is_unstarted = *is_unstarted;
   return call;
 }
 
@@ -32,13 +75,18 @@ tl::expected<JobsRequest, Refusal> with_receipts(JobsRequest call, std::string_v
   constexpr std::string_view hint =
       "send receipt=R in the query as take has returned it, or up to 100 receipts with commas between them";
   // A second parameter of this name would be ignored, and its job would run again.
-  if (query.find("receipt=") != query.rfind("receipt=")) return not_understood("receipt is repeated", hint);
+  const std::string parameters = "&" + std::string(query);
+  if (parameters.find("&receipt=") != parameters.rfind("&receipt="))
+    return not_understood("receipt is repeated", hint);
   for_each_item(decoded(query_value(query, "receipt").value_or("")),
                 [&call](std::string_view receipt) { call.receipts.emplace_back(receipt); });
   if (call.receipts.empty()) return not_understood("receipt is missing", hint);
   if (call.receipts.size() > jobs_per_call_max) return not_understood("there are too many receipts", hint);
   if (!std::ranges::all_of(call.receipts, JobReceipt::is_well_formed))
     return not_understood("that is not a receipt, so nothing was changed", hint);
+  if (call.action == JobsRequest::Action::release || call.action == JobsRequest::Action::reject)
+    call.reason = reason_in(query);
+  if (call.action == JobsRequest::Action::release) return with_release_parameters(std::move(call), query);
   return call;
 }
 
@@ -55,8 +103,10 @@ tl::expected<JobsRequest, Refusal> read_job_call(const Request& request) {
                                      : path.ends_with("/accept")  ? accept
                                      : path.ends_with("/release") ? release
                                      : path.ends_with("/reject")  ? reject
+                                     : path.ends_with("/claim")   ? claim
                                                                   : renew;
   JobsRequest call{action, Bytes::of(*std::move(group)), *std::move(topic)};
+  if (action == claim) return with_claim_parameters(std::move(call), query);
   return action == take ? with_take_parameters(std::move(call), query)
                         : with_receipts(std::move(call), query);
 }

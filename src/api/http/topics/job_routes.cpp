@@ -58,6 +58,10 @@ asio::awaitable<Response> call_jobs(Request request, Manner& /*manner*/, Exchang
   const auto call = read_job_call(request);
   if (!call) co_return response_of(call.error());
   service::Service& service = exchange.service();
+  // A member that stops first responds to its takes, because their jobs would stay locked otherwise (QU21).
+  const auto ticket = service.forwarded_writes().admit();
+  if (!ticket && call->action == JobsRequest::Action::take)
+    co_return response_of(refuse(503, ErrorCode::leaving, "this member is stopping", "ask another member"));
   Subscription in_flight;
   Exchange::Question question = [&](service::Service::OnAnswered done) {
     in_flight = service.call_jobs(*call, request.grant, service::to_packet(std::move(done)));

@@ -170,6 +170,28 @@ std::map<std::string, std::uint64_t> CoordinatorRuntime::expiring_locks() const 
   return counts;
 }
 
+service::HttpWorkersByGroup CoordinatorRuntime::http_workers() const {
+  if (!coordinator_) return std::nullopt;
+  service::HttpWorkersByGroup::value_type workers;
+  http_callers_.visit(Clock::now(), [&workers](const std::string& id, std::uint32_t takes) {
+    workers.emplace_hint(workers.end(), id, service::HttpWorkers{.waiting_takes = takes});
+  });
+  coordinator_->visit([&workers](const std::string& id, const CoordinatedGroup& group, std::string_view) {
+    const auto* share = dynamic_cast<const ShareGroup*>(&group);
+    if (share != nullptr && share->is_open() && share->queue().http_locks() > 0)
+      workers[id].held_locks = share->queue().http_locks();
+  });
+  return workers;
+}
+
+std::optional<std::vector<service::UnfinishedJob>> CoordinatorRuntime::unfinished_jobs(
+    std::string_view group) const {
+  if (!coordinator_) return std::nullopt;
+  const auto* loaded = dynamic_cast<const ShareGroup*>(coordinator_->find_loaded(group));
+  return loaded != nullptr && loaded->is_open() ? loaded->queue().unfinished_jobs()
+                                                : std::vector<service::UnfinishedJob>();
+}
+
 TopicTablePtr CoordinatorRuntime::topics() const {
   const state::Topics& topics = service_.logs()->logs();
   if (topics_ && topics_->version() == topics.partition_changes()) return topics_;
@@ -263,6 +285,8 @@ void CoordinatorRuntime::start_coordinator(std::uint32_t epoch) {
       .share_host = make_share_host(*this, service_, timer_.get_executor())};
   coordinator_ = std::make_shared<Coordinator>(epoch, std::move(environment));
   advanced_at_ = Clock::now();
+  // The workers of the previous leader need a moment to find this one (QU20).
+  if (service_.logs()->allows_jobs()) http_callers_.assume_calls(advanced_at_);
   load_groups();
 }
 

@@ -13,6 +13,7 @@
 #include <string>
 
 #include "api/kafka/groups/coordinator.hpp"
+#include "api/kafka/share/http_callers.hpp"
 #include "base/step_name.hpp"
 #include "service/group_members.hpp"
 #include "service/service.hpp"
@@ -45,6 +46,9 @@ class CoordinatorRuntime : public service::GroupMembers,
   std::optional<std::map<PartitionId, state::LockCount>> locked_records(
       std::string_view group) const override;
   std::map<std::string, std::uint64_t> expiring_locks() const override;
+  service::HttpWorkersByGroup http_workers() const override;
+  std::optional<std::vector<service::UnfinishedJob>> unfinished_jobs(std::string_view group) const override;
+  HttpCallers& http_callers() { return http_callers_; }
   TopicTablePtr topics() const;
   state::ConsumerGroups group_store() const;
 
@@ -79,6 +83,8 @@ class CoordinatorRuntime : public service::GroupMembers,
   // These coordinators have resigned, but have not failed all pending requests yet.
   std::deque<std::shared_ptr<Coordinator>> resigned_;
   std::deque<Task> tasks_;
+  // The calls are noted even before the cluster supports groups, so they do not belong to a coordinator.
+  HttpCallers http_callers_;
   // One epoch may see several coordinators in a row on this node, and their member ids must stay ordered.
   std::uint64_t member_id_serial_ = 0;
   Clock::time_point advanced_at_;

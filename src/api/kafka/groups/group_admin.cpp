@@ -12,6 +12,7 @@
 #include "api/kafka/shared_messages.hpp"
 #include "base/ascii.hpp"
 #include "service/audit.hpp"
+#include "service/http_workers.hpp"
 #include "service/store_service.hpp"
 #include "service/topic_service.hpp"
 
@@ -286,11 +287,20 @@ void delete_next(const RuntimePtr& runtime, const std::shared_ptr<DeleteGroupsJo
   if (const Code code = check_group_access(context, group_id, coordinator, group_store); code != Code::none)
     return finish(code);
   if (coordinator->find_with_members(group_store, group_id) != nullptr) return finish(Code::non_empty_group);
-  const command::DeleteGroup removal{group_id};
-  context.service().store()->run(removal, context.grant(), [finish, job, removal](const auto& outcome) {
-    job->context->audit(service::audit_of(service::describe(removal), outcome));
-    finish(code_of_deletion(outcome));
-  });
+  const auto remove = [finish, job, group_id](const service::Reply<Done>& idle) {
+    if (!idle)
+      return finish(idle.error().code == ErrorCode::id_in_use ? Code::non_empty_group
+                                                              : group_code_of(idle.error()));
+    const command::DeleteGroup removal{group_id};
+    job->context->service().store()->run(
+        removal, job->context->grant(), [finish, job, removal](const auto& outcome) {
+          job->context->audit(service::audit_of(service::describe(removal), outcome));
+          finish(code_of_deletion(outcome));
+        });
+  };
+  const state::ConsumerGroup* stored = group_store.find(group_id);
+  if (stored == nullptr || !stored->is_share()) return remove(Done{});
+  service::await_no_http_workers(context.service(), group_id, remove);
 }
 
 void delete_groups(const RuntimePtr& runtime, const ContextPtr& context, const DeleteGroupsRequest& request) {

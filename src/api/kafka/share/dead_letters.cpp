@@ -11,6 +11,8 @@
 namespace bellwether::kafka {
 namespace {
 
+constexpr std::string_view reason_header = "__dlq.errors.reason";
+
 struct LetterBatch {
   LetterResult result;
   Bytes bytes = {};
@@ -49,11 +51,19 @@ class LetterWriter {
                                        ? "Offset rejected by client."
                                        : "Offset delivery count exceeded the threshold."}};
       std::erase_if(letter.headers, [&errors](const records::Header& header) {
-        return std::ranges::count(errors, header.name, &records::Header::name) > 0;
+        return header.name == reason_header ||
+               std::ranges::count(errors, header.name, &records::Header::name) > 0;
       });
       letter.headers.insert(letter.headers.end(), errors.begin(), errors.end());
-      if (letter.headers.size() > records::headers_max || size_alone(letter) > bytes_max)
-        letter = {.headers = errors, .time_ms = now_ms_};
+      const auto fits = [&] {
+        return letter.headers.size() <= records::headers_max && size_alone(letter) <= bytes_max;
+      };
+      if (!fits()) letter = {.headers = errors, .time_ms = now_ms_};
+      // The reason never displaces the copy, which a redrive may need.
+      if (!failed.reason.empty()) {
+        letter.headers.push_back({reason_header, failed.reason});
+        if (!fits()) letter.headers.pop_back();
+      }
       const std::size_t size = size_alone(letter);
       if (rules_.judge({size, !letter.key, now_ms_, now_ms_}, now_ms_) != 0) {
         if (batch.count() > 0) break;

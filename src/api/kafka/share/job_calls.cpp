@@ -4,7 +4,9 @@
 #include <algorithm>
 
 #include "api/kafka/cluster_view.hpp"
+#include "api/kafka/share/idle_wait.hpp"
 #include "api/kafka/share/job_packing.hpp"
+#include "api/kafka/share/redrive_claims.hpp"
 #include "api/kafka/share/share_apis.hpp"
 #include "api/kafka/share/share_call.hpp"
 #include "base/printable.hpp"
@@ -15,6 +17,8 @@ namespace {
 
 // A waiting `take` looks this often whether its worker is still there.
 constexpr std::chrono::seconds worker_checked_every{1};
+// A read may find only markers, or records that were settled meanwhile, although more jobs wait.
+constexpr std::uint32_t extra_reads_of_take = 8;
 
 const char* words_of(ReceiptRefusal refusal) {
   switch (refusal) {
@@ -50,9 +54,20 @@ class JobCall final : public ShareCall {
     // The name may be a small part of a connection's buffer.
     request_.group = {};
     owner_ = owner;
+    extra_reads_ = extra_reads_of_take;
+    shared_.runtime->http_callers().begin(group_id_, takes());
   }
 
   void start() { shared_.runtime->run(kept(std::bind_front(&JobCall::at_coordinator, this))); }
+
+  // The coordinator notices a reset only when it looks the group up, and then ends the waits of the former one.
+  void wake() override {
+    ShareCall::wake();
+    if (!done_ || is_due_) return;
+    shared_.runtime->run(kept([this](Coordinator* coordinator, const state::ConsumerGroups& group_store) {
+      if (coordinator != nullptr) coordinator->find_with_members(group_store, group_id_);
+    }));
+  }
 
  private:
   bool takes() const { return request_.action == JobsRequest::Action::take; }
@@ -189,11 +204,20 @@ class JobCall final : public ShareCall {
 
   void on_packed(PackedJobs packed) {
     packed.answer.lock_ms = answer_.lock_ms;
-    if (packed.holes.empty() && packed.left_over.empty()) return finish(std::move(packed.answer));
+    // The jobs of a worker that has gone during the packing would stay locked (QU21).
+    if (is_abandoned()) {
+      packed.left_over.insert(packed.left_over.end(), packed.sent.begin(), packed.sent.end());
+      packed.answer = answer_;
+    }
+    if (packed.holes.empty() && packed.left_over.empty() && packed.undeliverable.empty())
+      return finish(std::move(packed.answer));
     const auto kept_jobs = std::make_shared<PackedJobs>(std::move(packed));
     const auto correct = [this, kept_jobs](ShareGroup& group) {
       for (const JobReceipt& hole : kept_jobs->holes)
         group.queue().settle(hole.partition, hole.offset, AcknowledgeType::gap, group.lock_for(owner_));
+      for (const auto& [job, reason] : kept_jobs->undeliverable)
+        group.queue().settle(job.partition, job.offset, AcknowledgeType::reject, group.lock_for(owner_),
+                             {reason, {}});
       for (const JobReceipt& job : kept_jobs->left_over)
         group.queue().unlock(job.partition, job.offset, owner_);
     };
@@ -241,8 +265,15 @@ class JobCall final : public ShareCall {
         partition->gaps.count(receipt.offset, receipt.offset + 1) == 0 ||
         !group.queue().has_start(receipt.partition))
       return ReceiptRefusal::not_delivered;
+    const LockOwner owner{receipt.owner};
+    if (request_.is_unstarted && request_.action == JobsRequest::Action::release) {
+      group.queue().unlock(receipt.partition, receipt.offset, owner);
+      return std::nullopt;
+    }
+    ShareQueue::Remarks remarks{request_.reason, {}};
+    if (request_.delay_ms) remarks.delay_ms = static_cast<std::uint32_t>(*request_.delay_ms);
     return group.queue().settle(receipt.partition, receipt.offset, acknowledge_type_of(request_.action),
-                                group.lock_for(LockOwner{receipt.owner}));
+                                group.lock_for(owner), remarks);
   }
 
   void note_refusal(const std::string& receipt, ReceiptRefusal refusal) {
@@ -273,7 +304,10 @@ class JobCall final : public ShareCall {
 
   void finish(const service::Reply<JobsAnswer>& reply) {
     stop_waiting();
-    if (const auto done = std::exchange(done_, nullptr)) done(reply);
+    const auto done = std::exchange(done_, nullptr);
+    if (!done) return;
+    shared_.runtime->http_callers().end(group_id_, takes(), FetchClock::now());
+    done(reply);
   }
 
   service::Service& service_;
@@ -295,6 +329,9 @@ class NodeJobQueues final : public service::JobQueues {
 
   void serve(JobsRequest request, std::function<bool()> is_gone, service::OnReply<JobsAnswer> done) override {
     if (service_.logs() == nullptr) return done(tl::unexpected(service::not_joined_yet()));
+    if (request.action == JobsRequest::Action::await_idle)
+      return await_idle_group(shared_, service_, std::string(request.group.text()), std::move(done));
+    if (request.action == JobsRequest::Action::claim) return done(claim(request));
     const LockOwner owner{++last_owner_ | JobReceipt::owner_mark};
     std::make_shared<JobCall>(shared_, service_, std::move(request), owner, std::move(is_gone),
                               std::move(done))
@@ -302,8 +339,22 @@ class NodeJobQueues final : public service::JobQueues {
   }
 
  private:
+  service::Reply<JobsAnswer> claim(const JobsRequest& request) {
+    if (!service_.logs()->leadership().is_here())
+      return tl::unexpected(refusal(ErrorCode::retry, "the leader has just changed", "try again"));
+    const auto outcome =
+        claims_.claim({std::string(request.group.text()), request.topic}, request.holder,
+                      std::chrono::milliseconds(request.delay_ms.value_or(0)), FetchClock::now());
+    if (outcome == RedriveClaims::Outcome::granted) return JobsAnswer();
+    if (outcome == RedriveClaims::Outcome::too_many)
+      return tl::unexpected(refusal(ErrorCode::busy, "too many redrives are running", "try again soon"));
+    return tl::unexpected(
+        refusal(ErrorCode::id_in_use, "another redrive of this group is running", "wait for its end"));
+  }
+
   service::Service& service_;
   const ShareCallShared shared_;
+  RedriveClaims claims_;
   // The random beginning keeps any other leader from reusing an owner, even after a restore.
   std::uint64_t last_owner_ = random_number();
 };

@@ -37,6 +37,12 @@ class JobPacker {
     if (!unpacked_) unpacked_.emplace(records::as_record_batch(batch), batch.count);
     const auto position = unpacked_->find(static_cast<std::uint32_t>(offset - batch.offset));
     if (!position) return packed_.holes.push_back(receipt);
+    // A read shows a sentence in the place of such a message, which a worker would run as its job.
+    if (!unpacked_->is_readable())
+      return packed_.undeliverable.push_back({receipt, "the job's batch is unreadable"});
+    if (!records::fits_into_packet(unpacked_->message(*position)))
+      return packed_.undeliverable.push_back({receipt, "the job is too large for an HTTP worker"});
+    packed_.sent.push_back(receipt);
     // As in a read, a plain message has no timestamp of its own.
     if (batch.is_record_batch) {
       records::append_detailed_message(body_, *unpacked_, *position);

@@ -5,6 +5,7 @@
 
 #include <map>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "api/kafka/share/share_queue.hpp"
@@ -27,8 +28,12 @@ struct LockedJobs {
 
 struct PackedJobs {
   JobsAnswer answer;
+  // These receipts belong to the jobs of the answer.
+  std::vector<JobReceipt> sent = {};
   // Compaction has removed these records from their batches.
   std::vector<JobReceipt> holes = {};
+  // A response cannot carry these records, because they are too large or unreadable. Each has the reason of its failure.
+  std::vector<std::pair<JobReceipt, std::string>> undeliverable = {};
   // These records did not fit into the response, which has limits::share_fetch_bytes_max and one more record.
   std::vector<JobReceipt> left_over = {};
 };

@@ -7,11 +7,16 @@
 #include <unordered_map>
 
 #include "base/assert.hpp"
+#include "protocol/job_calls.hpp"
 
 namespace bellwether::kafka {
 
 // A member has this number as long as it has a session. Each `take` of an HTTP worker has one of its own.
 enum class LockOwner : std::uint64_t { none };
+
+inline bool is_http_worker(LockOwner owner) {
+  return (static_cast<std::uint64_t>(owner) & JobReceipt::owner_mark) != 0;
+}
 
 class LockLedger {
  public:
@@ -20,6 +25,7 @@ class LockLedger {
   void add(LockOwner owner, std::uint32_t records, bool are_suspects) {
     Holding& holding = holdings_[owner];
     holding.records += records;
+    if (is_http_worker(owner)) http_locks_ += records;
     holding.suspects += are_suspects ? records : 0;
   }
 
@@ -29,9 +35,11 @@ class LockLedger {
     BELLWETHER_ASSERT(found != holdings_.end() && found->second.records >= records);
     found->second.suspects -= suspects;
     found->second.records -= records;
+    if (is_http_worker(owner)) http_locks_ -= records;
     if (found->second.records == 0) holdings_.erase(found);
   }
 
+  std::uint64_t http_locks() const { return http_locks_; }
   bool holds_any(LockOwner owner) const { return holdings_.contains(owner); }
 
   // Returns how many more records the owner may lock under this worker limit, where 0 sets no limit. A crash ends all
@@ -60,6 +68,7 @@ class LockLedger {
 
   std::unordered_map<LockOwner, Holding> holdings_;
   std::uint64_t backoffs_ = 0;
+  std::uint64_t http_locks_ = 0;
 };
 
 }  // namespace bellwether::kafka

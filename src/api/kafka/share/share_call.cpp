@@ -121,7 +121,12 @@ void ShareCall::on_read(service::Reply<service::ReadResult> reply) {
   if (wants_more_bytes(claim_, *reply)) return in_group(give_back, [this] { wait_for_bytes(); });
   const auto result = std::make_shared<service::ReadResult>(*std::move(reply));
   in_group([this, result](ShareGroup& group) { lock(group, claim_, *result); },
-           [this, result] { result->batches.empty() && !is_due_ ? fetch() : respond(std::move(*result)); });
+           [this, result] {
+             if (!result->batches.empty() || (is_due_ && extra_reads_ == 0))
+               return respond(std::move(*result));
+             if (is_due_) --extra_reads_;
+             fetch();
+           });
 }
 
 }  // namespace bellwether::kafka

@@ -84,6 +84,8 @@ class ShareCall : public DelayedFetch, public std::enable_shared_from_this<Share
   std::vector<PartitionId> wanted_;
   // The response is due, even if it has no records.
   bool is_due_ = false;
+  // A call that is due still reads again this often after a read that has locked nothing.
+  std::uint32_t extra_reads_ = 0;
 
  private:
   static constexpr std::size_t partitions_per_wake = 32;

@@ -36,7 +36,9 @@ class ShareGroup final : public CoordinatedGroup {
   ShareQueue& queue() { return *queue_; }
   const ShareQueue& queue() const { return *queue_; }
   // Returns a lock that begins now.
-  RecordLock lock_for(LockOwner owner) const { return {owner, environment_.deadline_in(settings_.lock_ms)}; }
+  RecordLock lock_for(LockOwner owner) const {
+    return {owner, environment_.deadline_in(settings_.lock_ms), environment_.now};
+  }
   void close_session(std::string_view member_id) { queue_->release_all({sessions_.close(member_id)}); }
   void on_disconnect(const void* connection);
 

@@ -2,30 +2,99 @@
 
 #include <algorithm>
 
-#include "protocol/job_calls.hpp"
-
 namespace bellwether::kafka {
 
 // Back-offs are not stored, so a new leader begins them again (QU12).
 SharePartition::SharePartition(const ShareSettings& settings, LockLedger& ledger, Offset start,
                                std::string_view metadata)
-    : settings_(settings), ledger_(ledger), start_(start) {
+    : settings_(settings), ledger_(ledger), end_(start) {
   const auto stored = state::ShareWindow::decode(metadata);
   totals_ = stored.totals;
-  for (const auto& [record, length] : stored.runs) slots_.insert(slots_.end(), length, Slot{record});
-  for (Slot& slot : slots_) back_off(slot);
+  for (const auto& [record, length] : stored.runs) {
+    if (record.state == State::done) {
+      end_ += length;
+      continue;
+    }
+    for (std::uint64_t count = 0; count < length; ++count) {
+      Slot& slot = reach(end_);
+      static_cast<state::ShareRecord&>(slot) = record;
+      back_off(slot);
+    }
+  }
+}
+
+// ---- the window
+
+std::size_t SharePartition::position_of(Offset offset) const {
+  return static_cast<std::size_t>(std::ranges::lower_bound(slots_, offset, {}, &Slot::offset) -
+                                  slots_.begin());
+}
+
+SharePartition::Slot* SharePartition::find(Offset offset) {
+  const std::size_t at = position_of(offset);
+  return at < slots_.size() && slots_[at].offset == offset ? &slots_[at] : nullptr;
 }
 
 SharePartition::Slot& SharePartition::reach(Offset offset) {
-  while (window_end() <= offset) slots_.emplace_back();
-  return slots_[offset - start_];
+  BELLWETHER_ASSERT(offset >= end_ && offset - end_ < share_window_max);
+  while (end_ <= offset) slots_.emplace_back().offset = end_++;
+  return slots_.back();
 }
+
+void SharePartition::pass_over(Offset end) {
+  if (slots_.empty()) {
+    has_changed_ = has_changed_ || end > end_;
+    end_ = std::max(end_, end);
+    return;
+  }
+  if (!settings_.counts_unfinished) end = std::min(end, start() + settings_.window);
+  if (end <= end_ || (settings_.counts_unfinished && weight() >= share_window_max)) return;
+  if (done_weight_) {
+    const Offset run = slots_.back().offset + 1;
+    *done_weight_ += state::ShareWindow::weight_of_done_run(end - run) -
+                     state::ShareWindow::weight_of_done_run(end_ - run);
+  }
+  end_ = end;
+  has_changed_ = true;
+}
+
+std::uint32_t SharePartition::weight() const {
+  if (!done_weight_) {
+    std::uint32_t sum = 0;
+    for (std::size_t at = 0; at < slots_.size(); ++at) {
+      const Offset next = at + 1 < slots_.size() ? slots_[at + 1].offset : end_;
+      if (const Offset run = next - slots_[at].offset - 1; run > 0)
+        sum += state::ShareWindow::weight_of_done_run(run);
+    }
+    done_weight_ = sum;
+  }
+  return static_cast<std::uint32_t>(slots_.size()) + *done_weight_;
+}
+
+// Deleted records are never delivered, so the range has to pass them before it grows (QU8).
+Offset SharePartition::delivery_limit() const {
+  const auto spare = [](std::size_t limit, std::size_t used) { return limit - std::min(limit, used); };
+  const Offset limit = settings_.counts_unfinished ? end_ + std::min(spare(settings_.window, slots_.size()),
+                                                                     spare(share_window_max, weight()))
+                                                   : start() + settings_.window;
+  return end_ < deleted_end_ ? std::min(limit, end_) : limit;
+}
+
+void SharePartition::drop_done() {
+  if (!std::exchange(has_done_slots_, false)) return;
+  std::erase_if(slots_, [](const Slot& slot) { return slot.state == State::done; });
+  done_weight_.reset();
+  if (slots_.size() < slots_.capacity() / 4) slots_.shrink_to_fit();
+}
+
+// ---- slots
 
 // The caller adds the lock to the ledger.
 void SharePartition::hold(Slot& slot, const RecordLock& lock, bool is_suspect) {
   BELLWETHER_ASSERT(slot.is_unclaimed() && !slot.backs_off && lock.owner != LockOwner::none);
   slot.owner = lock.owner;
   slot.deadline = lock.deadline;
+  slot.since = static_cast<std::uint32_t>(lock.since);
   slot.is_suspect = is_suspect;
   next_expiry_ = std::min(next_expiry_, slot.deadline);
   ++locked_.records;
@@ -44,15 +113,17 @@ void SharePartition::vacate(Slot& slot) {
 
 void SharePartition::set(Slot& slot, state::ShareRecord record) {
   vacate(slot);
-  slot = {record, Change::unwritten};
+  static_cast<state::ShareRecord&>(slot) = record;
+  slot.change = Change::unwritten;
+  has_done_slots_ = has_done_slots_ || record.state == State::done;
   has_changed_ = true;
 }
 
 // The clock lags between its steps, so only the next step gives the back-off its deadline. It thus never ends early.
-void SharePartition::back_off(Slot& slot) {
-  if (settings_.backoff_ms == 0 || slot.state != State::unfinished ||
-      settings_.backoff_after(slot.attempts) == 0)
+void SharePartition::back_off(Slot& slot, std::optional<std::uint32_t> delay_ms) {
+  if (slot.state != State::unfinished || delay_ms.value_or(settings_.backoff_after(slot.attempts)) == 0)
     return;
+  slot.delay_ms = delay_ms.value_or(0);
   slot.backs_off = true;
   ledger_.add_backoff();
   next_expiry_ = 0;
@@ -73,26 +144,25 @@ void SharePartition::check_invariants() const {
     counted.retries += is_locked && slot.attempts > 0 ? 1 : 0;
   }
   BELLWETHER_ASSERT(counted.records == locked_.records && counted.retries == locked_.retries);
-  BELLWETHER_ASSERT(slots_.size() <= share_window_max);
-}
-
-void SharePartition::advance() {
-  const auto open = std::ranges::find_if(slots_, [](const Slot& slot) { return slot.state != State::done; });
-  start_ += static_cast<Offset>(open - slots_.begin());
-  slots_.erase(slots_.begin(), open);
-  if (slots_.size() < slots_.capacity() / 4) slots_.shrink_to_fit();
+  BELLWETHER_ASSERT(slots_.size() <= share_window_max && !has_done_slots_);
 }
 
 // ---- deliveries
 
-SharePartition::Available SharePartition::available(Offset end) const {
-  end = std::min(end, start_ + settings_.window);
-  // The window ends before the first retained offset only while failed records keep the start back.
-  const Offset fresh = std::max(window_end(), deleted_end_);
-  Available found{fresh, static_cast<std::uint32_t>(end - std::min(end, fresh))};
-  for (Offset offset = std::min(end, window_end()); offset-- > start_;) {
-    if (slots_[offset - start_].is_available()) found = {offset, found.count + 1};
+SharePartition::Available SharePartition::available(Offset end, std::uint32_t wanted) const {
+  end = std::min(end, delivery_limit());
+  const auto oldest = std::ranges::find_if(slots_, &Slot::is_available);
+  Available found{oldest == slots_.end() ? end_ : oldest->offset};
+  end = std::min(end, found.first + share_window_max);
+  for (auto slot = oldest; slot != slots_.end() && slot->offset < end; ++slot) {
+    if (slot->is_available() && ++found.count <= wanted)
+      found.stretch = static_cast<std::uint32_t>(slot->offset - found.first + 1);
   }
+  if (end <= end_) return found;
+  const auto fresh = static_cast<std::uint32_t>(end - end_);
+  if (found.count < wanted)
+    found.stretch = static_cast<std::uint32_t>(end_ - found.first) + std::min(fresh, wanted - found.count);
+  found.count += fresh;
   return found;
 }
 
@@ -122,21 +192,28 @@ bool SharePartition::admit_first(const Slot& slot, bool is_suspect, Delivery& de
 void SharePartition::lock(Offset first, Offset next, Delivery& delivery,
                           std::vector<AcquiredRecords>& acquired) {
   if (delivery.is_full()) return;
-  const Offset end = std::min(next, start_ + settings_.window);
+  const Offset end = std::min(next, delivery_limit());
   // Suspects travel only with equal suspects of their own batch.
   std::optional<std::uint32_t> company;
   const std::uint32_t before = delivery.records;
-  for (Offset offset = std::max({first, start_, deleted_end_}); offset < end; ++offset) {
-    if (!slot_at(offset).is_available()) continue;
-    const auto own_company = company_max(slot_at(offset), next - first);
+  const Slot fresh;
+  for (std::size_t at = position_of(first);; ++at) {
+    // The records after the last slot get theirs only when they are locked.
+    const bool is_fresh = at >= slots_.size();
+    const Offset offset = is_fresh ? std::max(first, end_) : slots_[at].offset;
+    if (offset >= end) break;
+    const Slot& found = is_fresh ? fresh : slots_[at];
+    if (!found.is_available()) continue;
+    const auto own_company = company_max(found, next - first);
     if (delivery.records == 0) company = own_company;
-    if ((delivery.records == 0 && !admit_first(slot_at(offset), company.has_value(), delivery)) ||
+    if ((delivery.records == 0 && !admit_first(found, company.has_value(), delivery)) ||
         own_company != company || delivery.records == company ||
         (delivery.is_full() && !delivery.completes_batch)) {
       delivery.records_max = delivery.records;
       break;
     }
-    Slot& slot = reach(offset);
+    Slot& slot = is_fresh ? reach(offset) : slots_[at];
+    if (is_fresh) at = slots_.size() - 1;
     hold(slot, delivery.lock, company.has_value());
     ++delivery.records;
     const auto shown = static_cast<std::int64_t>(offset);
@@ -154,36 +231,41 @@ void SharePartition::lock(Offset first, Offset next, Delivery& delivery,
 // A worker may still have a record that compaction has removed, so its lock stays.
 void SharePartition::skip(Offset first, Offset end) {
   if (first >= end) return;
-  const Offset reachable = std::min(end, std::max(window_end(), start_ + settings_.window));
-  for (Offset offset = std::max(first, start_); offset < reachable; ++offset) {
-    if (Slot& slot = reach(offset); slot.is_unclaimed()) set(slot, {State::done});
+  for (std::size_t at = position_of(first); at < slots_.size() && slots_[at].offset < end; ++at) {
+    if (slots_[at].is_unclaimed()) set(slots_[at], {State::done});
   }
-  advance();
-  if (slots_.empty() && first <= start_) start_ = std::max(start_, end);
+  drop_done();
+  // A gap after undelivered records is found again by the read that delivers them.
+  if (first <= end_) pass_over(end);
 }
 
-// Failed records keep the start back until they have their dead letters, so the caller repeats this call.
+// Failed records may keep the window from passing all deleted offsets, so the caller repeats this call.
 void SharePartition::lose_before(Offset first,
                                  const std::function<std::uint64_t(Offset, Offset)>& count_records) {
-  if (first <= start_) return;
+  if (first <= start()) return;
   deleted_end_ = first;
-  const Offset end = std::min(first, window_end());
-  for (Offset offset = start_; offset < end; ++offset) {
-    const Offset run = offset;
-    for (; offset < end && reach(offset).state == State::unfinished; ++offset)
-      set(reach(offset), {State::done});
-    if (offset > run) totals_.lost += count_records(run, offset);
+  const std::size_t deleted = position_of(first);
+  for (std::size_t at = 0; at < deleted;) {
+    const Offset run = slots_[at].offset;
+    Offset next = run;
+    for (; at < deleted && slots_[at].offset == next && slots_[at].state == State::unfinished; ++at, ++next)
+      set(slots_[at], {State::done});
+    if (next > run) {
+      totals_.lost += count_records(run, next);
+    } else {
+      ++at;
+    }
   }
-  advance();
-  if (!slots_.empty() || first <= start_) return;
-  totals_.lost += count_records(std::exchange(start_, first), first);
-  has_changed_ = true;
+  drop_done();
+  const Offset undelivered = end_;
+  pass_over(first);
+  if (end_ > undelivered) totals_.lost += count_records(undelivered, end_);
 }
 
 // ---- acknowledgements
 
 Offset SharePartition::first_open_in(const AcknowledgementBatch& batch) const {
-  return std::max({batch.first(), start_, deleted_end_});
+  return std::max({batch.first(), start(), deleted_end_});
 }
 
 Code SharePartition::check(std::span<const AcknowledgementBatch> batches, LockOwner owner) const {
@@ -192,9 +274,10 @@ Code SharePartition::check(std::span<const AcknowledgementBatch> batches, LockOw
       return slots_.empty() ? Code::invalid_record_state : Code::invalid_request;
     const Offset first = first_open_in(batch);
     if (first >= batch.end()) continue;
-    auto slot = slots_.begin() + static_cast<std::ptrdiff_t>(first - start_);
+    auto slot = slots_.begin() + static_cast<std::ptrdiff_t>(position_of(first));
     for (Offset offset = first; offset < batch.end(); ++offset, ++slot) {
-      if (slot->owner != owner) return Code::invalid_record_state;
+      if (slot == slots_.end() || slot->offset != offset || slot->owner != owner)
+        return Code::invalid_record_state;
       if (batch.type_at(offset) == AcknowledgeType::renew && !settings_.allows_renewal)
         return Code::invalid_record_state;
     }
@@ -211,7 +294,7 @@ Code SharePartition::check(std::span<const AcknowledgementBatch> batches, LockOw
   for (const AcknowledgementBatch& batch : batches) {
     const Offset first = first_open_in(batch);
     if (first >= batch.end()) continue;
-    auto slot = slots_.begin() + static_cast<std::ptrdiff_t>(first - start_);
+    auto slot = slots_.begin() + static_cast<std::ptrdiff_t>(position_of(first));
     for (Offset offset = first; offset < batch.end(); ++offset, ++slot) {
       const AcknowledgeType type = batch.type_at(offset);
       if (type != AcknowledgeType::renew && std::exchange(slot->owner, LockOwner::none) != LockOwner::none) {
@@ -224,60 +307,64 @@ Code SharePartition::check(std::span<const AcknowledgementBatch> batches, LockOw
   }
   locked_.records -= records;
   if (records > 0) ledger_.remove(lock.owner, records, suspects);
-  advance();
+  drop_done();
   return Code::none;
 }
 
-void SharePartition::apply(Slot& slot, AcknowledgeType type, const RecordLock& lock) {
+void SharePartition::apply(Slot& slot, AcknowledgeType type, const RecordLock& lock,
+                           std::optional<std::uint32_t> delay_ms) {
   if (type == AcknowledgeType::renew) {
     slot.deadline = lock.deadline;
     next_expiry_ = std::min(next_expiry_, slot.deadline);
   } else if (type == AcknowledgeType::accept || type == AcknowledgeType::gap) {
     set(slot, {State::done});
   } else {
-    end_attempt(slot, type == AcknowledgeType::reject);
+    end_attempt(slot, type == AcknowledgeType::reject, delay_ms);
   }
 }
 
 std::optional<ReceiptRefusal> SharePartition::settle(Offset offset, AcknowledgeType type,
-                                                     const RecordLock& lock) {
+                                                     const RecordLock& lock,
+                                                     std::optional<std::uint32_t> delay_ms) {
   const bool renews = type == AcknowledgeType::renew;
-  if (offset < std::max(start_, deleted_end_) || slot_at(offset).state != State::unfinished)
+  Slot* const known = find(offset);
+  if (offset < deleted_end_ || (offset < end_ && (known == nullptr || known->state != State::unfinished)))
     return renews ? std::optional(ReceiptRefusal::finished) : std::nullopt;
-  if (offset >= std::max(window_end(), start_ + settings_.window)) return ReceiptRefusal::not_delivered;
+  // A former leader may have delivered as much as the window allows, without storing that (QU6).
+  if (offset >= std::max(end_, delivery_limit())) return ReceiptRefusal::not_delivered;
   if (renews && !settings_.allows_renewal) return ReceiptRefusal::renewal_is_off;
-  const Slot found = slot_at(offset);
+  const Slot found = known != nullptr ? *known : Slot();
   // An HTTP worker has no connection, so only its late accept shows that it has outlived its lock.
   if (type == AcknowledgeType::accept && found.owner != lock.owner && found.attempts > 0) ++overruns_;
   if (found.owner != lock.owner && !found.is_unclaimed()) return ReceiptRefusal::locked_by_another;
   // The attempt has ended already, or does not count (QU6).
   if (found.is_unclaimed() && type == AcknowledgeType::release) return std::nullopt;
-  Slot& slot = reach(offset);
+  Slot& slot = known != nullptr ? *known : reach(offset);
   if (found.is_unclaimed() && renews) {
     vacate(slot);
     hold(slot, lock, false);
     ledger_.add(lock.owner, 1, false);
   }
-  apply(slot, type, lock);
-  advance();
+  apply(slot, type, lock, delay_ms);
+  drop_done();
   return std::nullopt;
 }
 
 void SharePartition::unlock(Offset offset, LockOwner owner) {
-  if (offset >= start_ && slot_at(offset).owner == owner) vacate(reach(offset));
+  if (Slot* slot = find(offset); slot != nullptr && slot->owner == owner) vacate(*slot);
 }
 
-void SharePartition::end_attempt(Slot& slot, bool is_rejected) {
+void SharePartition::end_attempt(Slot& slot, bool is_rejected, std::optional<std::uint32_t> delay_ms) {
   const auto attempts = static_cast<std::uint8_t>(slot.attempts + 1);
   if (!is_rejected && attempts < settings_.attempts) {
     set(slot, {State::unfinished, attempts});
-    return back_off(slot);
+    return back_off(slot, delay_ms);
   }
   if (!settings_.dead_letter_topic.empty())
     return set(slot, {is_rejected ? State::rejected : State::exhausted, attempts});
   set(slot, {State::done});
   ++totals_.skipped;
-  last_skipped_ = start_ + static_cast<Offset>(&slot - slots_.data());
+  last_skipped_ = slot.offset;
 }
 
 void SharePartition::release_all(const std::set<LockOwner>& owners) {
@@ -285,7 +372,7 @@ void SharePartition::release_all(const std::set<LockOwner>& owners) {
   for (Slot& slot : slots_) {
     if (owners.contains(slot.owner)) end_attempt(slot, false);
   }
-  advance();
+  drop_done();
 }
 
 void SharePartition::expire(std::uint64_t now) {
@@ -294,36 +381,56 @@ void SharePartition::expire(std::uint64_t now) {
   for (Slot& slot : slots_) {
     if (slot.owner != LockOwner::none && slot.deadline <= now) {
       // The locks of a Kafka worker end with its connection, so this worker is still connected.
-      if ((static_cast<std::uint64_t>(slot.owner) & JobReceipt::owner_mark) == 0) ++overruns_;
+      if (!is_http_worker(slot.owner)) ++overruns_;
       end_attempt(slot, false);
     }
-    if (slot.backs_off && slot.deadline == 0) slot.deadline = now + settings_.backoff_after(slot.attempts);
+    if (slot.backs_off && slot.deadline == 0) {
+      slot.deadline = now + (slot.delay_ms > 0 ? slot.delay_ms : settings_.backoff_after(slot.attempts));
+      slot.since = static_cast<std::uint32_t>(now);
+    }
     if (slot.backs_off && slot.deadline <= now) vacate(slot);
     if (slot.backs_off || slot.owner != LockOwner::none) next = std::min(next, slot.deadline);
   }
   next_expiry_ = next;
-  advance();
+  drop_done();
+}
+
+std::vector<SharePartition::Pending> SharePartition::pending(std::uint64_t now, std::size_t count_max) const {
+  std::vector<Pending> records;
+  for (const Slot& slot : slots_) {
+    if (records.size() >= count_max) break;
+    const bool is_locked = slot.owner != LockOwner::none;
+    if (!is_locked && !slot.backs_off) continue;
+    const std::uint32_t age_ms = slot.deadline == 0 ? 0 : static_cast<std::uint32_t>(now) - slot.since;
+    records.push_back({slot.offset, is_locked, slot.attempts, age_ms});
+  }
+  return records;
 }
 
 // ---- failed records
 
 std::vector<FailedRecord> SharePartition::failed() const {
   std::vector<FailedRecord> records;
-  for (std::size_t at = 0; at < slots_.size(); ++at) {
-    const Slot& slot = slots_[at];
+  for (const Slot& slot : slots_) {
+    if (!records.empty() && slot.offset - records.front().offset >= share_window_max) break;
     if (slot.has_failed() && slot.change == Change::stored)
-      records.push_back({{slot.state, slot.attempts}, start_ + at});
+      records.push_back({{slot.state, slot.attempts}, slot.offset});
   }
   return records;
 }
 
+bool SharePartition::awaits_letter(Offset offset) const {
+  const std::size_t at = position_of(offset);
+  return at < slots_.size() && slots_[at].offset == offset && slots_[at].has_failed();
+}
+
 void SharePartition::finish_failed(std::span<const FailedRecord> records, bool has_letters) {
   for (const FailedRecord& record : records) {
-    set(slots_[record.offset - start_], {State::done});
+    set(slots_.at(position_of(record.offset)), {State::done});
     if (!has_letters) last_skipped_ = record.offset;
   }
   (has_letters ? totals_.dead_letters : totals_.skipped) += records.size();
-  advance();
+  drop_done();
 }
 
 // ---- writes
@@ -331,10 +438,14 @@ void SharePartition::finish_failed(std::span<const FailedRecord> records, bool h
 std::string SharePartition::begin_write() {
   check_invariants();
   state::ShareWindow window{totals_, {}};
+  Offset next = start();
   for (Slot& slot : slots_) {
     if (slot.change == Change::unwritten) slot.change = Change::in_flight;
+    if (slot.offset > next) window.append({State::done}, slot.offset - next);
     window.append({slot.state, slot.attempts});
+    next = slot.offset + 1;
   }
+  if (end_ > next) window.append({State::done}, end_ - next);
   return window.encode();
 }
 

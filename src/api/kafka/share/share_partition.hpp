@@ -8,7 +8,7 @@
 //                end of the session  Reject, or the   dead letter
 //                                    last attempt ends
 //
-// Cost:    linear in the window. Nothing depends on the distance between offsets, which a restore makes huge.
+// Cost:    linear in the records that are not done. Nothing depends on the distance between offsets, which may be huge.
 // Threads: none, no lock.
 #pragma once
 
@@ -32,6 +32,8 @@ namespace bellwether::kafka {
 struct RecordLock {
   LockOwner owner = LockOwner::none;
   std::uint64_t deadline = 0;
+  // A new lock counts its age from this time.
+  std::uint64_t since = 0;
 };
 
 // A delivery collects the records of one response, from any number of partitions.
@@ -49,6 +51,8 @@ struct Delivery {
 
 struct FailedRecord : state::ShareRecord {
   Offset offset = 0;
+  // ShareQueue adds the reason that a worker has given (QU19).
+  std::string reason = {};
 };
 
 enum class ReceiptRefusal : std::uint8_t { locked_by_another, finished, renewal_is_off, not_delivered };
@@ -58,13 +62,24 @@ class SharePartition {
   struct Available {
     Offset first = 0;
     std::uint32_t count = 0;
+    // A read of this many offsets from `first` on covers the wanted records.
+    std::uint32_t stretch = 0;
+  };
+  // The record is locked, or backs off.
+  struct Pending {
+    Offset offset = 0;
+    bool is_locked = false;
+    std::uint8_t attempts = 0;
+    std::uint64_t age_ms = 0;
   };
 
   // The settings may change. They and the ledger must outlive every call.
   SharePartition(const ShareSettings& settings, LockLedger& ledger, Offset start, std::string_view metadata);
 
-  // Returns what can be delivered if the partition ends at `end`.
-  Available available(Offset end) const;
+  // Returns what one read can deliver if the partition ends at `end`. A read spans at most share_window_max offsets.
+  Available available(Offset end, std::uint32_t wanted = share_window_max) const;
+  // Returns the offset from which on the window allows no delivery at present (QU17).
+  Offset delivery_limit() const;
   // Locks the available records of the batch [first, next) that suit the delivery, and appends them to `acquired` (QU7).
   void lock(Offset first, Offset next, Delivery& delivery, std::vector<AcquiredRecords>& acquired);
   // A read has shown that the offsets [first, end) have no record (QU8).
@@ -75,7 +90,9 @@ class SharePartition {
   // Applies all of the well-formed batches or none (QU10). A renewed lock gets the deadline of `lock`.
   Code acknowledge(std::span<const AcknowledgementBatch> batches, const RecordLock& lock);
   // Applies an HTTP worker's verdict on a record that exists. Its lock may have been lost in a failover (QU15).
-  std::optional<ReceiptRefusal> settle(Offset offset, AcknowledgeType type, const RecordLock& lock);
+  // A delay replaces the back-off that a release begins.
+  std::optional<ReceiptRefusal> settle(Offset offset, AcknowledgeType type, const RecordLock& lock,
+                                       std::optional<std::uint32_t> delay_ms = {});
   // Takes back the lock of a record that its worker has never seen, so no attempt ends.
   void unlock(Offset offset, LockOwner owner);
   // These two functions end the attempts of locked records. The second one also begins and ends the back-offs, so each
@@ -85,8 +102,9 @@ class SharePartition {
   // Removes the locks and the back-offs from the ledger. The partition must be destroyed right after this call.
   void abandon();
 
-  // Returns the records whose failure is stored, and which need a dead letter (QU11).
+  // Returns the first records whose failure is stored, and which need a dead letter (QU11). One read covers them.
   std::vector<FailedRecord> failed() const;
+  bool awaits_letter(Offset offset) const;
   void finish_failed(std::span<const FailedRecord> records, bool has_letters);
 
   // Returns true once after each change that has to be stored.
@@ -97,8 +115,11 @@ class SharePartition {
   std::string begin_write();
   void end_write();
 
-  Offset start() const { return start_; }
-  Offset window_end() const { return start_ + slots_.size(); }
+  Offset start() const { return slots_.empty() ? end_ : slots_.front().offset; }
+  Offset window_end() const { return end_; }
+  // Returns how many records before window_end() are not done.
+  std::size_t open_records() const { return slots_.size(); }
+  std::vector<Pending> pending(std::uint64_t now, std::size_t count_max) const;
   std::uint32_t locked() const { return locked_.records; }
   state::LockCount lock_count() const { return locked_; }
   const state::ShareTotals& totals() const { return totals_; }
@@ -112,6 +133,11 @@ class SharePartition {
     // The record was locked as a suspect (QU7).
     bool is_suspect = false;
     bool backs_off = false;
+    // A release has set the length of this back-off, unless the value is 0.
+    std::uint32_t delay_ms = 0;
+    // The lock or the back-off has begun at this time. Only differences count, so the time may wrap around.
+    std::uint32_t since = 0;
+    Offset offset = 0;
     LockOwner owner = LockOwner::none;
     // The lock or the back-off ends at this time. It is 0 for a back-off that expire() has not seen yet.
     std::uint64_t deadline = 0;
@@ -120,26 +146,38 @@ class SharePartition {
     bool is_available() const { return is_unclaimed() && change == Change::stored && !backs_off; }
   };
 
-  Slot slot_at(Offset offset) const { return offset < window_end() ? slots_[offset - start_] : Slot(); }
+  // Returns the position of the first slot at or after the offset.
+  std::size_t position_of(Offset offset) const;
+  // Returns null if the record is done, or lies beyond the delivered range.
+  Slot* find(Offset offset);
+  // Extends the delivered range up to this offset, with a slot for each new record.
   Slot& reach(Offset offset);
+  // Extends the delivered range up to this offset with done records, as far as the window allows.
+  void pass_over(Offset end);
+  std::uint32_t weight() const;
   std::optional<std::uint32_t> company_max(const Slot& slot, Offset batch_size) const;
   Code check(std::span<const AcknowledgementBatch> batches, LockOwner owner) const;
   Offset first_open_in(const AcknowledgementBatch& batch) const;
   bool admit_first(const Slot& slot, bool is_suspect, Delivery& delivery) const;
-  void apply(Slot& slot, AcknowledgeType type, const RecordLock& lock);
+  void apply(Slot& slot, AcknowledgeType type, const RecordLock& lock,
+             std::optional<std::uint32_t> delay_ms = {});
   void hold(Slot& slot, const RecordLock& lock, bool is_suspect);
   void vacate(Slot& slot);
   void set(Slot& slot, state::ShareRecord record);
-  void back_off(Slot& slot);
-  void end_attempt(Slot& slot, bool is_rejected);
-  void advance();
+  void back_off(Slot& slot, std::optional<std::uint32_t> delay_ms = {});
+  void end_attempt(Slot& slot, bool is_rejected, std::optional<std::uint32_t> delay_ms = {});
+  void drop_done();
   void check_invariants() const;
 
   const ShareSettings& settings_;
   LockLedger& ledger_;
-  Offset start_;
-  // The slots begin at the start. The records after them are available, and were never delivered.
+  // The records from this offset on are available, and were never delivered.
+  Offset end_;
+  // The slots ascend. A record before `end_` is done if it has no slot, and no call leaves a done slot behind.
   std::vector<Slot> slots_;
+  bool has_done_slots_ = false;
+  // The done runs weigh this much. The value is computed when it is needed.
+  mutable std::optional<std::uint32_t> done_weight_;
   state::ShareTotals totals_;
   Offset deleted_end_ = 0;
   Offset last_skipped_ = 0;

@@ -15,6 +15,9 @@ constexpr std::size_t dispatch_cost_max = examined_per_step * examination_cost;
 constexpr std::size_t share_read_bytes_min = std::size_t{32} * 1024;
 constexpr std::uint64_t loss_log_interval_ms = 1'000;
 constexpr std::uint64_t overruns_kept_ms = 900'000;
+constexpr std::size_t reasons_max = 1'000;
+constexpr std::size_t listed_jobs_max = 200;
+constexpr std::size_t listed_jobs_of_partition_max = 20;
 
 std::size_t bytes_per_record(std::span<const StoredBatch> batches) {
   std::size_t bytes = 0;
@@ -79,7 +82,7 @@ void ShareQueue::make_ready(Loaded& partition) {
 
 // This function must follow each call that may change the partition's records.
 void ShareQueue::after_change(Loaded& partition) {
-  const std::size_t size = partition.records.window_end() - partition.records.start();
+  const std::size_t size = partition.records.open_records();
   const std::size_t before = std::exchange(partition.counted_records, size);
   window_records_ = window_records_ + size - before;
   environment_.share_window_records = environment_.share_window_records + size - before;
@@ -132,20 +135,21 @@ std::uint32_t ShareQueue::allowance(LockOwner owner) const {
 }
 
 // If nothing is available, the partition is made ready again when that may have changed.
-SharePartition::Available ShareQueue::examine(Loaded& partition) {
+SharePartition::Available ShareQueue::examine(Loaded& partition, std::uint32_t wanted) {
   const PartitionId id = partition.id;
   const auto bounds = follow_deletions(partition);
   if (!bounds) return swept_.insert(id), SharePartition::Available();
   after_change(partition);
   const bool rests = is_delayed(partition.delayed_append_ms);
   const Offset end = std::min(bounds->end(isolation()), rests ? partition.delayed_offset : UINT64_MAX);
-  if (end > partition.records.start() + settings_.window) full_window_until_ = environment_.deadline_in(0);
+  const Offset limit = partition.records.delivery_limit();
+  if (end > limit) full_window_until_ = environment_.deadline_in(0);
   const bool may_grow = window_records_ < limits::share_group_window_records_max &&
                         environment_.share_window_records < limits::share_window_records_max;
   if (!may_grow || rests) swept_.insert(id);
   const auto available =
-      partition.records.available(may_grow ? end : std::min(end, partition.records.window_end()));
-  if (available.count == 0 && !rests && end < partition.records.start() + settings_.window) {
+      partition.records.available(may_grow ? end : std::min(end, partition.records.window_end()), wanted);
+  if (available.count == 0 && !rests && end < limit) {
     partition.growth =
         host_.when_grown(stored_.name(), {.partition = id, .offset = end, .isolation = isolation()},
                          lifetime_.guard([this, &partition] {
@@ -170,16 +174,29 @@ ShareQueue::Claim ShareQueue::claim_for(Waiter& waiter, std::size_t& cost) {
     if (partition.is_read_alone && !claim.empty()) break;
     ready_.erase(current);
     cost += examination_cost;
-    const auto [first, count] = examine(partition);
+    const auto [first, count, stretch] = examine(partition, wanted);
     partition.turn = count == 0 ? Turn::idle : Turn::claimed;
     if (count == 0) continue;
-    // Locked records may lie between the available ones, and have to be read as well.
-    const Offset delivered = partition.records.window_end() - std::min(first, partition.records.window_end());
-    const std::size_t bytes = (std::min(count, wanted) + delivered) * partition.record_bytes;
+    claimed_.insert(partition.id);
+    // Locked and done records may lie between the available ones, and have to be read as well.
+    const std::size_t bytes = stretch * partition.record_bytes;
     claim.push_back({partition.id, first, bytes + share_read_bytes_min, isolation()});
     wanted -= partition.is_read_alone ? wanted : std::min(count, wanted);
   }
   return claim;
+}
+
+// An HTTP worker takes an empty response for an empty queue, so it waits for the partitions that others are reading.
+bool ShareQueue::awaits_other_read(const Waiter& waiter, std::size_t& cost) const {
+  return is_http_worker(waiter.owner) && !lacks_space_ && std::ranges::any_of(claimed_, [&](PartitionId id) {
+           return ++cost, std::ranges::binary_search(waiter.partitions, id);
+         });
+}
+
+void ShareQueue::end_claim(Loaded& partition) {
+  partition.turn = Turn::idle;
+  claimed_.erase(partition.id);
+  needs_dispatch_ = !waiters_.empty();
 }
 
 void ShareQueue::dispatch() {
@@ -188,7 +205,7 @@ void ShareQueue::dispatch() {
     const auto current = next++;
     Claim claim = lacks_space_ ? Claim() : claim_for(current->second, cost);
     if (claim.empty() && cost >= dispatch_cost_max) return;
-    if (claim.empty() && current->second.may_wait) continue;
+    if (claim.empty() && (current->second.may_wait || awaits_other_read(current->second, cost))) continue;
     environment_.defer(std::move(current->second.on_claim), std::move(claim));
     waiters_.erase(current);
   }
@@ -235,7 +252,7 @@ ShareQueue::Acquired ShareQueue::deliver(const Claim& claim, service::ReadResult
     partition.is_read_alone = own.empty();
     auto locked = lock_batches(partition, claim[at].offset, own, result, delivery, read.batches);
     after_change(partition);
-    partition.turn = Turn::idle;
+    end_claim(partition);
     if (!locked.empty()) {
       acquired.emplace(partition.id, std::move(locked));
     } else if (result.error == service::ReadError::unreadable ||
@@ -256,7 +273,7 @@ void ShareQueue::give_back(const Claim& claim) {
   for (const service::ReadPosition& position : claim) {
     Loaded& partition = loaded_.at(position.partition);
     partition.is_read_alone = false;
-    partition.turn = Turn::idle;
+    end_claim(partition);
     make_ready(partition);
   }
 }
@@ -274,10 +291,13 @@ Code ShareQueue::acknowledge(PartitionId id, std::span<const AcknowledgementBatc
 }
 
 std::optional<ReceiptRefusal> ShareQueue::settle(PartitionId id, Offset offset, AcknowledgeType type,
-                                                 const RecordLock& lock) {
+                                                 const RecordLock& lock, const Remarks& remarks) {
   Loaded& partition = load(id);
   follow_deletions(partition);
-  const auto refusal = partition.records.settle(offset, type, lock);
+  const bool keeps_reason =
+      !remarks.reason.empty() && reasons_.size() < reasons_max && !partition.records.awaits_letter(offset);
+  const auto refusal = partition.records.settle(offset, type, lock, remarks.delay_ms);
+  if (keeps_reason && partition.records.awaits_letter(offset)) reasons_[{id, offset}] = remarks.reason;
   after_change(partition);
   return refusal;
 }
@@ -426,6 +446,7 @@ void ShareQueue::forget(Loaded& partition) {
   environment_.share_window_records -= partition.counted_records;
   ready_.erase(partition.turn_number);
   for (auto* ids : {&swept_, &failing_, &unlogged_}) ids->erase(id);
+  reasons_.erase(reasons_.lower_bound({id, 0}), reasons_.upper_bound({id, UINT64_MAX}));
   loaded_.erase(id);
 }
 
@@ -436,18 +457,24 @@ void ShareQueue::send_letters() {
     const auto next = failing_.upper_bound(last_lettered_);
     last_lettered_ = next == failing_.end() ? *failing_.begin() : *next;
     Loaded& partition = load(last_lettered_);
-    const std::vector<FailedRecord> failed = partition.records.failed();
+    std::vector<FailedRecord> failed = partition.records.failed();
     if (failed.empty()) {
       failing_.erase(partition.id);
       continue;
+    }
+    for (FailedRecord& record : failed) {
+      if (const auto reason = reasons_.find({partition.id, record.offset}); reason != reasons_.end())
+        record.reason = reason->second;
     }
     letters_ = host_.send_letters({stored_.name(), settings_, partition.id, failed},
                                   [this, &partition, failed](const LetterResult& result) {
                                     letters_.reset();
                                     if (result.count == 0) return;
                                     if (!result.why_skipped.empty()) why_skipped_ = result.why_skipped;
-                                    partition.records.finish_failed(std::span(failed).first(result.count),
-                                                                    result.why_skipped.empty());
+                                    const auto finished = std::span(failed).first(result.count);
+                                    for (const FailedRecord& record : finished)
+                                      reasons_.erase({partition.id, record.offset});
+                                    partition.records.finish_failed(finished, result.why_skipped.empty());
                                     after_change(partition);
                                     send_letters();
                                   });
@@ -508,6 +535,21 @@ std::map<PartitionId, state::LockCount> ShareQueue::locked_records() const {
     if (partition.records.locked() > 0) counts.emplace_hint(counts.end(), id, partition.records.lock_count());
   }
   return counts;
+}
+
+std::vector<service::UnfinishedJob> ShareQueue::unfinished_jobs() const {
+  // The search ends after this many records, which only an idle group with many full windows has (CA1).
+  constexpr std::size_t examined_max = 500'000;
+  std::vector<service::UnfinishedJob> jobs;
+  std::size_t examined = 0;
+  for (const auto& [id, partition] : loaded_) {
+    const std::size_t count = std::min(listed_jobs_of_partition_max, listed_jobs_max - jobs.size());
+    if (count == 0 || examined > examined_max) break;
+    examined += partition.counted_records;
+    for (const auto& record : partition.records.pending(environment_.now, count))
+      jobs.push_back({id, record.offset, record.is_locked, record.attempts + 1U, record.age_ms});
+  }
+  return jobs;
 }
 
 }  // namespace bellwether::kafka

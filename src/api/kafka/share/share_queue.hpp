@@ -22,6 +22,7 @@
 #include "api/kafka/groups/coordinated_group.hpp"
 #include "api/kafka/share/share_host.hpp"
 #include "base/expected.hpp"
+#include "service/group_members.hpp"
 
 namespace bellwether::kafka {
 
@@ -39,6 +40,11 @@ class ShareQueue {
     LockOwner owner = LockOwner::none;
     // The fetch has examined the ready partitions up to this turn.
     std::uint64_t seen_turn = 0;
+  };
+  // An HTTP worker may add these to its verdict (QU19).
+  struct Remarks {
+    std::string_view reason;
+    std::optional<std::uint32_t> delay_ms;
   };
   using Acquired = std::map<PartitionId, std::vector<AcquiredRecords>>;
 
@@ -67,7 +73,7 @@ class ShareQueue {
   // For the next three functions the partition must have a start.
   Code acknowledge(PartitionId id, std::span<const AcknowledgementBatch> batches, const RecordLock& lock);
   std::optional<ReceiptRefusal> settle(PartitionId id, Offset offset, AcknowledgeType type,
-                                       const RecordLock& lock);
+                                       const RecordLock& lock, const Remarks& remarks = {});
   void unlock(PartitionId id, Offset offset, LockOwner owner);
   void release_all(const std::set<LockOwner>& owners);
   // This number grows with each change that has to be stored.
@@ -89,6 +95,8 @@ class ShareQueue {
            ledger_.is_empty();
   }
   std::map<PartitionId, state::LockCount> locked_records() const;
+  std::uint64_t http_locks() const { return ledger_.http_locks(); }
+  std::vector<service::UnfinishedJob> unfinished_jobs() const;
   // Returns how many locks have lately expired at workers that are alive, or 0 if they all expired at one time.
   std::uint64_t expiring_locks() const;
 
@@ -129,7 +137,9 @@ class ShareQueue {
                                             const service::PartitionResult& result, Delivery& delivery,
                                             std::vector<StoredBatch>& sent);
   bool are_overruns_recent() const;
-  SharePartition::Available examine(Loaded& partition);
+  SharePartition::Available examine(Loaded& partition, std::uint32_t wanted);
+  bool awaits_other_read(const Waiter& waiter, std::size_t& cost) const;
+  void end_claim(Loaded& partition);
   Claim claim_for(Waiter& waiter, std::size_t& cost);
   void dispatch();
   void sweep();
@@ -150,6 +160,7 @@ class ShareQueue {
   // Partitions and fetches are served in the order of these numbers. A partition that is not loaded is ready.
   std::map<std::uint64_t, PartitionId> ready_;
   std::uint64_t last_turn_ = 0;
+  std::set<PartitionId> claimed_;
   std::map<std::uint64_t, Waiter> waiters_;
   std::uint64_t last_waiter_ = 0;
   bool needs_dispatch_ = false;
@@ -177,6 +188,8 @@ class ShareQueue {
   std::set<PartitionId> failing_;
   PartitionId last_lettered_{};
   Subscription letters_;
+  // Workers have given these reasons for records that wait for their letters.
+  std::map<std::pair<PartitionId, Offset>, std::string> reasons_;
   std::string why_skipped_;
   std::set<PartitionId> unlogged_;
   std::uint64_t next_log_at_ = 0;

@@ -3,6 +3,7 @@
 
 #include "api/kafka/share/share_apis.hpp"
 #include "service/audit.hpp"
+#include "service/http_workers.hpp"
 #include "service/store_service.hpp"
 
 namespace bellwether::kafka {
@@ -157,15 +158,22 @@ void reset_share_group(const RuntimePtr& runtime, const ContextPtr& context,
     const state::ConsumerGroup* stored = groups.find(request->group_id);
     if (stored == nullptr && std::is_same_v<Topic, DeletedStarts>)
       return respond(reset_error_of(FailedOperation::Why::group_absent));
-    const auto [command, what] =
-        plan_reset(*context, *request, {.epoch = coordinator->epoch(), .is_share = true}, stored);
+    auto planned = plan_reset(*context, *request, {.epoch = coordinator->epoch(), .is_share = true}, stored);
     // A request that changes nothing must not raise the cluster's level.
-    if (what.empty()) return respond({});
-    context->service().store()->run(command, context->grant(),
-                                    [context, respond, line = what](const auto& outcome) {
-                                      context->audit(service::audit_of(line, outcome));
-                                      respond(reset_error_of(outcome));
-                                    });
+    if (planned.second.empty()) return respond({});
+    const auto store = [context, respond, planned = std::move(planned)](const service::Reply<Done>& idle) {
+      if (!idle && idle.error().code == ErrorCode::id_in_use)
+        return respond(reset_error_of(FailedOperation::Why::has_members));
+      if (!idle) return respond({group_code_of(idle.error()), idle.error().message});
+      context->service().store()->run(planned.first, context->grant(),
+                                      [context, respond, line = planned.second](const auto& outcome) {
+                                        context->audit(service::audit_of(line, outcome));
+                                        respond(reset_error_of(outcome));
+                                      });
+    };
+    // After a deletion, an HTTP worker's next take would begin the topic anew (QU20).
+    if (!std::is_same_v<Topic, DeletedStarts>) return store(Done{});
+    service::await_no_http_workers(context->service(), request->group_id, store);
   };
   // A topic is reported as unknown only after a confirmation (KA11).
   context->service().logs()->confirm(StepName::current().bind([runtime, context, reset](const auto& reply) {

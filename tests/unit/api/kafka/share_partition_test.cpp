@@ -66,6 +66,44 @@ TEST_F(SharePartitionRules, OnlyTheStrictModeAndTheWindowSplitABatch) {
   EXPECT_EQ(deliver({10, 150}), "100-102#1");
 }
 
+TEST_F(SharePartitionRules, AWindowOfUnfinishedRecordsPassesAStuckOneAndAReadCoversOneStretch) {
+  settings.counts_unfinished = true;
+  settings.window = 100;
+  EXPECT_EQ(deliver({0, 1}, {bob, 1}), "0-0#1");
+  for (std::int64_t first = 1; first < 9'901; first += 99) {
+    EXPECT_EQ(deliver({0, 20'000}), std::to_string(first) + "-" + std::to_string(first + 98) + "#1");
+    EXPECT_EQ(acknowledge(first, first + 98, accept), Code::none);
+  }
+  EXPECT_EQ(partition.available(20'000, 5).stretch, 5U);
+  acknowledge(0, 0, release, bob);
+  store();
+  const auto [first, count, stretch] = partition.available(20'000, 5);
+  EXPECT_EQ(std::tuple(partition.start(), first, count, stretch), std::tuple(0U, 0U, 1U, 1U));
+}
+
+TEST_F(SharePartitionRules, ADelayReplacesOneBackOffAndAgesIgnoreRenewals) {
+  settings.backoff_ms = settings.backoff_ms_max = 10;
+  deliver({0, 3}, {{by_http.owner, 5'000, 40}, 3});
+  partition.settle(0, release, by_http, 600);
+  partition.settle(1, release, by_http, 0);
+  partition.settle(2, renew, {by_http.owner, 9'000, 90});
+  store();
+  partition.expire(100);
+  partition.expire(699);
+  const auto pending = partition.pending(699, 20);
+  ASSERT_EQ(pending.size(), 2U);
+  EXPECT_EQ(std::tuple(pending[0].is_locked, pending[0].age_ms, pending[1].is_locked, pending[1].age_ms),
+            std::tuple(false, 599U, true, 659U));
+  EXPECT_EQ(deliver({0, 3}, {{bob.owner, 5'000}, 3}), "1-1#2");
+  partition.expire(700);
+  EXPECT_EQ(deliver({0, 3}), "0-0#2");
+  acknowledge(0, 0, release);
+  store();
+  partition.expire(700);
+  partition.expire(710);
+  EXPECT_EQ(deliver({0, 3}), "0-0#3");
+}
+
 TEST_F(SharePartitionRules, ADeliveryCostsNoWrite) {
   deliver({0, 10});
   EXPECT_FALSE(partition.take_change());

@@ -503,6 +503,16 @@ TEST_F(QueueRules, AChangedWindowIsProgressAndNoResetIsAdvised) {
   EXPECT_EQ(first().command, "bellwetherctl group mailers");
 }
 
+TEST_F(QueueRules, AJobThatLaterOnesKeepPassingIsReportedAfterAllItsAttempts) {
+  configure("share.window.mode", "unfinished");
+  for (std::uint32_t done = 1; done <= 3; ++done) {
+    store(0, done_after_first(done));
+    EXPECT_EQ(found(done < 3 ? 80s : 79s), "");
+  }
+  EXPECT_EQ(found(1s), "stalled-group mailers");
+  EXPECT_EQ(first().command, "bellwetherctl group mailers --jobs");
+}
+
 TEST_F(QueueRules, AJobMayTakeAsLongAsItsLock) {
   configure("share.record.lock.duration.ms", "600000");
   EXPECT_EQ(found(689s), "");

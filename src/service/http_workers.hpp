@@ -1,0 +1,33 @@
+// service/http_workers.hpp: asks the leader whether a group has HTTP workers, which would run every job again if the group
+// lost its starts (QU20).
+// Threads: the I/O thread.
+#pragma once
+
+#include <chrono>
+#include <memory>
+#include <string_view>
+#include <utility>
+
+#include "service/service.hpp"
+
+namespace bellwether::service {
+
+// A call counts for five seconds after its end, and the leader needs one more to notice that a worker has gone.
+constexpr std::chrono::milliseconds http_workers_awaited_for{7'000};
+
+// Calls `done` once the group has no HTTP workers, or with `id_in_use` if they go on. The caller has checked the permission.
+inline void await_no_http_workers(Service& node, std::string_view group, OnReply<Done> done) {
+  JobsRequest request{.action = JobsRequest::Action::await_idle,
+                      .group = Bytes::copy_of(group),
+                      .wait_ms = static_cast<std::uint64_t>(http_workers_awaited_for.count())};
+  const auto call = std::make_shared<Subscription>();
+  *call = node.call_jobs(
+      std::move(request), own_work, [call, done = std::move(done)](const Reply<JobsAnswer>& reply) {
+        // A leader of an older release does not know the action, and has always allowed the deletion.
+        if (reply || reply.error().code == ErrorCode::bad_packet || reply.error().code == ErrorCode::version)
+          return done(Done{});
+        done(tl::unexpected(reply.error()));
+      });
+}
+
+}  // namespace bellwether::service

@@ -1,0 +1,135 @@
+"""Stuck jobs, and what happens when workers and members stop or die (QU17 to QU22)."""
+import concurrent.futures
+import json
+import os
+import pathlib
+import signal
+import socket
+import urllib.parse
+
+from case import SharedClusterTest
+from harness.waiting import DEADLINE_S, until
+from http_worker import HttpWorker
+from kafka_queue_failures_test import STEADY
+from queue_commands_test import NO_BACKOFF, WorkTest
+
+NO_WORKER_LIMIT = ("--config", "share.worker.max.record.locks=0")
+
+
+def is_alive(process: str) -> bool:
+    try:
+        return pathlib.Path(f"/proc/{process}/stat").read_text().rpartition(") ")[2][0] != "Z"
+    except OSError:
+        return False
+
+
+class QueueWorkers(WorkTest, SharedClusterTest):
+    node_flags = STEADY
+
+    def http_worker(self) -> HttpWorker:
+        return HttpWorker(self.followers[0].address, self.name, self.name)
+
+    def reasons(self, count: int) -> list[str]:
+        self.wait_for_jobs(dead_letters=count)
+        return [header["value"] for letter in self.objects("tail", "--topic", f"{self.name}.dead")
+                for header in letter["headers"] if header["name"] == "__dlq.errors.reason"]
+
+    def wait_for_takes(self, count: int) -> None:
+        until(lambda: (self.objects("group", self.name)[0]["http_workers"] or {}).get("waiting_takes") == count,
+              f"{count} takes wait")
+
+    def test_a_stuck_job_holds_up_no_others_and_is_listed(self) -> None:
+        self.ctl("queue", self.name, *NO_WORKER_LIMIT)
+        self.put(*map(str, range(4502)))
+        worker = self.http_worker()
+        _, delayed = worker.take(2)
+        self.assertEqual([400, 200], [worker.post(f"release?receipt={delayed['receipt']}&delay={delay}")
+                                      for delay in ("61m", "10m")])
+        for _ in range(45):
+            self.assertEqual(200, worker.settle("accept", worker.take(100, "0")))
+        group = self.objects("group", self.name, "--jobs")[0]
+        self.assertEqual((2, [(0, "running", 1), (1, "retrying", 2)]),
+                         (group["lag"], [(job["offset"], job["state"], job["attempt"]) for job in group["unfinished"]]))
+
+    def test_a_reason_is_any_text_of_whole_characters(self) -> None:
+        self.ctl("queue", self.name)
+        self.put("job")
+        worker = self.http_worker()
+        reason = urllib.parse.quote("receipt=x" + "é" * 200, safe="=")
+        self.assertEqual(200, worker.post(f"reject?reason={reason}&receipt={worker.take()[0]['receipt']}"))
+        self.assertEqual(["receipt=x" + "é" * 123], self.reasons(1))
+
+    def test_a_group_of_work_keeps_its_failed_jobs_and_a_time_limit_fails_them(self) -> None:
+        self.request("PUT", f"topics/{self.name}")
+        self.request("POST", f"topics/{self.name}/records", message="job", key="ada", headers=[{"name": "a", "value": "b"}])
+        self.start_worker(self.leader, 'echo "$BELLWETHER_JOB_KEY $BELLWETHER_JOB_HEADERS" >>out; trap "exit 0" TERM;'
+                                       ' sleep 600 & wait', "--time-limit", "300ms")
+        self.assertEqual('ada [{"name":"a","value":"b"}]', self.lines(1)[0])
+        self.assertEqual([f"time limit on {socket.gethostname()}"], self.reasons(1))
+
+    def test_a_killed_worker_takes_only_its_running_commands_with_it(self) -> None:
+        self.ctl("queue", self.name)
+        self.put("exit", "wait")
+        worker = self.start_worker(self.leader, 'sleep 300 & echo $! >>out; $(cat)')
+        left_behind, running = self.lines(2)
+        self.addCleanup(os.kill, int(left_behind), signal.SIGKILL)
+        self.wait_for_jobs(waiting=0, running=1)
+        worker.kill()
+        until(lambda: not is_alive(running), "the running command has ended")
+        self.assertTrue(is_alive(left_behind))
+
+    def test_a_worker_adopts_the_job_that_it_is_running(self) -> None:
+        self.ctl("queue", self.name, "--config", "share.record.lock.duration.ms=600000")
+        self.put("job")
+        self.start_worker(self.followers[0], "echo run >>out; until [ -e end ]; do sleep 0.05; done", "--parallel", "2")
+        self.lines(1)
+        self.move_leader(self.followers[1])
+        self.wait_for_jobs(waiting=0, running=1)
+        (self.folder / "end").touch()
+        self.wait_for_jobs(waiting=0, running=0, failed=0)
+        self.assertEqual(["run"], self.lines(1))
+
+    def test_an_unstarted_job_loses_no_attempt(self) -> None:
+        self.ctl("queue", self.name)
+        self.put("job")
+        worker = self.http_worker()
+        self.assertEqual(200, worker.post(f"release?unstarted=true&receipt={worker.take()[0]['receipt']}"))
+        self.assertEqual([1], [job["attempt"] for job in worker.take(1, "0")])
+
+    def test_a_member_that_stops_responds_to_its_takes(self) -> None:
+        self.ctl("queue", self.name)
+        member, worker = self.followers[0], self.http_worker()
+        waiting = worker.send("take?wait=60s")
+        self.wait_for_takes(1)
+        member.stop()
+        member.start()
+        self.assertEqual((503, "leaving"), (worker.receive(waiting), worker.last[0]["code"]))
+        self.cluster.wait_until_whole()
+
+    def test_a_waiting_take_prevents_a_deletion_and_notices_a_reset(self) -> None:
+        self.ctl("queue", self.name)
+        self.put("job")
+        worker = self.http_worker()
+        self.assertEqual(200, worker.settle("accept", worker.take()))
+        waiting = worker.send("take?wait=60s")
+        self.wait_for_takes(1)
+        self.assertIn("waiting takes", self.ctl("queues"))
+        self.assertIn("has HTTP workers", self.refusal(1, "group", self.name, "--remove", "--yes"))
+        # A look at the group would make the leader notice the reset, whatever the take does.
+        self.request("PUT", f"groups/{self.name}/{self.name}", offset="earliest", back=True, type="share")
+        waiting.sock.settimeout(min(DEADLINE_S, 20))
+        self.assertEqual((200, ["job"]), (worker.receive(waiting), [job["message"] for job in worker.last]))
+
+    def test_no_take_is_empty_while_jobs_wait_and_two_redrives_repeat_each_job_once(self) -> None:
+        self.ctl("queue", self.name, *NO_BACKOFF)
+        self.put(*map(str, range(200)))
+
+        def reject_one(_: int) -> int:
+            worker = self.http_worker()
+            return worker.settle("reject", worker.take(1, "0"))
+        with concurrent.futures.ThreadPoolExecutor(8) as pool:
+            self.assertEqual({200}, set(pool.map(reject_one, range(200))))
+            self.wait_for_jobs(dead_letters=200)
+            runs = pool.map(lambda _: json.loads(self.ctl("redrive", self.name, "--json"))["redriven"], range(2))
+            self.assertEqual([0, 200], sorted(runs))
+        self.assertEqual(0, self.objects("group", self.name)[0]["letters_to_redrive"])
