@@ -1,5 +1,6 @@
 """Stuck jobs, and what happens when workers and members stop or die (QU17 to QU22)."""
 import concurrent.futures
+import gzip
 import json
 import os
 import pathlib
@@ -11,7 +12,9 @@ from case import SharedClusterTest
 from harness.waiting import DEADLINE_S, until
 from http_worker import HttpWorker
 from kafka_queue_failures_test import STEADY
+from kafka_test import one_part, part_in
 from queue_commands_test import NO_BACKOFF, WorkTest
+from small_kafka import PRODUCE, batch, varint, with_gzip
 
 NO_WORKER_LIMIT = ("--config", "share.worker.max.record.locks=0")
 
@@ -58,6 +61,15 @@ class QueueWorkers(WorkTest, SharedClusterTest):
         reason = urllib.parse.quote("receipt=x" + "é" * 200, safe="=")
         self.assertEqual(200, worker.post(f"reject?reason={reason}&receipt={worker.take()[0]['receipt']}"))
         self.assertEqual(["receipt=x" + "é" * 123], self.reasons(1))
+
+    def test_a_job_that_no_response_can_carry_fails(self) -> None:
+        self.ctl("queue", self.name)
+        record = b"\0\0\0\1" + varint(2 * 9_000_000) + bytes(9_000_000) + b"\0"
+        records = with_gzip(batch([b""]), gzip.compress(varint(2 * len(record)) + record))
+        self.assertEqual(0, part_in(self.ask(PRODUCE, 9, topics=one_part(self.name, index=0, records=records)))["error"])
+        self.put("next")
+        self.assertEqual(["next"], [job["message"] for job in self.http_worker().take()])
+        self.assertEqual(["the job is too large for an HTTP worker"], self.reasons(1))
 
     def test_a_group_of_work_keeps_its_failed_jobs_and_a_time_limit_fails_them(self) -> None:
         self.request("PUT", f"topics/{self.name}")
@@ -133,3 +145,18 @@ class QueueWorkers(WorkTest, SharedClusterTest):
             runs = pool.map(lambda _: json.loads(self.ctl("redrive", self.name, "--json"))["redriven"], range(2))
             self.assertEqual([0, 200], sorted(runs))
         self.assertEqual(0, self.objects("group", self.name)[0]["letters_to_redrive"])
+
+
+class FirstFailedJob(WorkTest):
+    def test_doctor_reports_a_new_members_first_dead_letter_until_its_redrive(self) -> None:
+        """The first look at the groups came after five seconds, and took earlier failures for old ones."""
+        [node] = self.cluster.start(1)
+        self.ctl("queue", self.name)
+        self.put("job")
+        worker = HttpWorker(node.address, self.name, self.name)
+        self.assertEqual(200, worker.settle("reject", worker.take()))
+        self.wait_for_jobs(dead_letters=1)
+        self.assertIn(b"lately failed 1 job", self.cluster.ctl("doctor").stdout)
+        self.ctl("redrive", self.name)
+        self.assertNotIn(b"lately failed", self.cluster.ctl("doctor").stdout)
+        self.assertIn("to redrive", self.ctl("queues"))

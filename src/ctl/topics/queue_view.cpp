@@ -36,11 +36,13 @@ bool has_http_workers(const Json& group) {
   return workers.is_object() && (workers.at("waiting_takes") != 0 || workers.at("held_locks") != 0);
 }
 
-bool has_had_letters(const Json& group) {
-  return group.contains("letters_to_redrive") && group.at("jobs").at("dead_letters") != 0;
+// Until a redrive or retention has removed some, the total of the dead letters says how many are left.
+bool has_other_letter_count(const Json& group) {
+  return group.contains("letters_to_redrive") &&
+         group.at("letters_to_redrive") != group.at("jobs").at("dead_letters");
 }
 
-// These columns appear only where they have something to say, because few queues have both, and the table is wide.
+// These columns appear only where they have something to say, because the table is wide already.
 struct OptionalColumns {
   bool http_workers = false;
   bool letters = false;
@@ -89,7 +91,7 @@ Result<Json> ask_about_groups(const Options& options, const std::string& path) {
 
 std::string share_groups_table(const Json& groups) {
   const OptionalColumns more{std::any_of(groups.begin(), groups.end(), has_http_workers),
-                             std::any_of(groups.begin(), groups.end(), has_had_letters)};
+                             std::any_of(groups.begin(), groups.end(), has_other_letter_count)};
   std::vector<TableRow> rows = {
       more.titles({"share group", "workers", "topic", "waiting", "running", "failed"})};
   std::string notes;
@@ -117,7 +119,7 @@ std::string share_group_tables(const Json& group) {
     for (const Json& row : topic.at("offsets")) add_row(topic, row);
   }
   for (const Json& row : group.value("uncommitted", Json::array())) add_row(row, row);
-  const OptionalColumns more{has_http_workers(group), has_had_letters(group)};
+  const OptionalColumns more{has_http_workers(group), has_other_letter_count(group)};
   return as_table({more.titles(
                        {"share group", "workers", "waiting", "running", "failed", "dead letters", "skipped"}),
                    more.cells(summary, group)}) +

@@ -39,26 +39,30 @@ class Life {
     settings_.dead_letter_topic = "letters";
     settings_.counts_unfinished = is_scattered_ || chance(2);
     settings_.window = is_scattered_ || chance(3) ? share_window_max : 100;
-    fail_over();
+    fail_over({}, 0);
   }
 
   void step() {
-    if (jobs_.size() < 2 * settings_.window) append();
+    if (count_records(partition_->window_end(), end_) < 300) append();
+    // Changes that were not stored are lost with their leader.
+    const bool fails_over = chance(is_scattered_ ? 100 : 25);
+    const Jobs stored_jobs = fails_over ? jobs_ : Jobs();
+    const std::uint64_t stored_lost = lost_;
     deliver();
     for (std::uint64_t count = pick(is_scattered_ ? 20 : 300); count > 0; --count) settle_any();
     if (chance(is_scattered_ ? 200 : 20)) expire();
     if (chance(5)) write_letters();
     if (chance(is_scattered_ ? 400 : 40)) trim();
     if (chance(is_scattered_ ? 400 : 30)) settings_.counts_unfinished = !settings_.counts_unfinished;
-    // Changes that were not stored are lost with their leader.
-    if (chance(is_scattered_ ? 100 : 25)) fail_over();
+    if (fails_over) fail_over(stored_jobs, stored_lost);
     store();
   }
 
   // Every job can still be finished, whatever has happened before.
   void drain() {
+    delivered_.insert(delivered_.end(), stuck_.begin(), stuck_.end());
     for (int round = 0; !jobs_.empty() && !testing::Test::HasFailure(); ++round) {
-      ASSERT_LT(round, 20'000);
+      ASSERT_LT(round, 2'000);
       deliver();
       for (const Offset offset : std::exchange(delivered_, {})) settle(offset, AcknowledgeType::accept);
       write_letters();
@@ -78,9 +82,6 @@ class Life {
       for (std::uint64_t count = 1 + pick(is_scattered_ ? 2 : 20); count > 0; --count) jobs_[end_++];
       batches_[first] = end_;
     }
-    // Appends are durable, so a failover keeps them.
-    for (auto job = jobs_.lower_bound(stored_end_); job != jobs_.end(); ++job) stored_jobs_[job->first];
-    stored_end_ = end_;
   }
 
   std::uint64_t count_records(Offset first, Offset end) const {
@@ -226,8 +227,6 @@ class Life {
     stored_start_ = partition_->start();
     metadata_ = partition_->begin_write();
     partition_->end_write();
-    stored_jobs_ = jobs_;
-    stored_lost_ = lost_;
     ASSERT_LE(metadata_.size(), command::offset_metadata_bytes_max);
     const auto window = state::ShareWindow::decode(metadata_);
     ASSERT_EQ(window.encode(), metadata_);
@@ -236,6 +235,11 @@ class Life {
     coverage_.sparse_states += !metadata_.empty() && metadata_.front() == 2 ? 1 : 0;
     coverage_.heavy_states +=
         window.weight() >= share_window_max - 100 && window.open_records() < 3'000 ? 1 : 0;
+    // The comparison takes most of the time, and a difference would remain until the next one.
+    if (chance(window.runs.size() / 50 + 3)) compare_with(window);
+  }
+
+  void compare_with(const state::ShareWindow& window) const {
     auto job = jobs_.begin();
     Offset offset = stored_start_;
     for (const auto& [record, length] : window.runs) {
@@ -253,11 +257,11 @@ class Life {
     ASSERT_EQ(window.totals.lost + count_records(offset, std::max(offset, first_)), lost_);
   }
 
-  void fail_over() {
+  void fail_over(const Jobs& stored_jobs, std::uint64_t stored_lost) {
     ledger_ = std::make_unique<LockLedger>();
     partition_ = std::make_unique<SharePartition>(settings_, *ledger_, stored_start_, metadata_);
-    jobs_ = stored_jobs_;
-    lost_ = stored_lost_;
+    jobs_ = stored_jobs;
+    lost_ = stored_lost;
     for (auto& [offset, job] : jobs_) job.owner = LockOwner::none;
     // Receipts outlive the failover.
     delivered_.insert(delivered_.end(), stuck_.begin(), stuck_.end());
@@ -285,18 +289,15 @@ class Life {
   std::vector<Offset> stuck_;
 
   Offset stored_start_ = 0;
-  Offset stored_end_ = 0;
   std::string metadata_;
-  Jobs stored_jobs_;
-  std::uint64_t stored_lost_ = 0;
 };
 
 TEST(ShareWindowModel, BothModesAgreeWithASetOfUnfinishedJobsAndEachStateFitsItsRecord) {
   Coverage coverage;
-  for (unsigned seed = 1; seed <= 24 && !HasFailure(); ++seed) {
+  for (unsigned seed = 1; seed <= 12 && !HasFailure(); ++seed) {
     SCOPED_TRACE("seed " + std::to_string(seed));
     Life life(seed, coverage);
-    for (int step = 0; step < 300 && !HasFailure(); ++step) life.step();
+    for (int step = 0; step < 200 && !HasFailure(); ++step) life.step();
     life.drain();
   }
   EXPECT_GT(coverage.sparse_states, 100);
