@@ -66,14 +66,16 @@ class QueueWorkers(WorkTest, SharedClusterTest):
         self.ctl("queue", self.name)
         record = b"\0\0\0\1" + varint(2 * 9_000_000) + bytes(9_000_000) + b"\0"
         records = with_gzip(batch([b""]), gzip.compress(varint(2 * len(record)) + record))
-        self.assertEqual(0, part_in(self.ask(PRODUCE, 9, topics=one_part(self.name, index=0, records=records)))["error"])
+        stored = part_in(self.ask(PRODUCE, 9, topics=one_part(self.name, index=0, records=records)))
+        self.assertEqual(0, stored["error"])
         self.put("next")
         self.assertEqual(["next"], [job["message"] for job in self.http_worker().take()])
         self.assertEqual(["the job is too large for an HTTP worker"], self.reasons(1))
 
     def test_a_group_of_work_keeps_its_failed_jobs_and_a_time_limit_fails_them(self) -> None:
         self.request("PUT", f"topics/{self.name}")
-        self.request("POST", f"topics/{self.name}/records", message="job", key="ada", headers=[{"name": "a", "value": "b"}])
+        self.request("POST", f"topics/{self.name}/records", message="job", key="ada",
+                     headers=[{"name": "a", "value": "b"}])
         self.start_worker(self.leader, 'echo "$BELLWETHER_JOB_KEY $BELLWETHER_JOB_HEADERS" >>out; trap "exit 0" TERM;'
                                        ' sleep 600 & wait', "--time-limit", "300ms")
         self.assertEqual('ada [{"name":"a","value":"b"}]', self.lines(1)[0])

@@ -149,6 +149,10 @@ class SecuredWork(WorkTest):
         self.put("job")
         stranger = self.start_worker(follower, "true", "--token", access.token_file("stranger", "read=other"))
         self.assertEqual(1, stranger.wait(DEADLINE_S))
+        refused = subprocess.run([self.cluster.program("bellwetherctl"), "redrive", self.name, "--clusterip",
+                                  leader.address, "--token", access.token_file("writer", f"append={self.name}")],
+                                 capture_output=True, env={}, check=False)
+        self.assertIn(b"lacks the permission read", refused.stderr)
         self.start_worker(follower, 'echo "$(cat)" >>out', "--token", access.token_file("mailer", f"read={self.name}"))
         self.assertEqual(["job"], self.lines(1))
         self.wait_for_jobs(waiting=0, running=0)
