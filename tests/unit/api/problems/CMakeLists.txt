@@ -1,1 +1,1 @@
-bellwether_test(problems_test SOURCES rules_test.cpp DEPENDS problems)
+bellwether_test(problems_test SOURCES queue_rules_test.cpp rules_test.cpp DEPENDS problems)

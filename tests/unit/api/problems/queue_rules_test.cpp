@@ -1,0 +1,146 @@
+#include "api/problems/queue_rules.hpp"
+
+#include "rules_fixture.hpp"
+#include "state/share_window.hpp"
+
+namespace bellwether::problems::rules_test {
+namespace {
+
+class QueueRules : public Rules {
+ protected:
+  QueueRules() {
+    store(0, {});
+    EXPECT_FALSE(groups.run(command::StoreAssignment{.reader = "mailers", .terms = fence, .members = 1}));
+  }
+
+  void store(Offset start, const state::ShareWindow& window) {
+    const std::string metadata = window.encode();
+    EXPECT_FALSE(groups.run(
+        command::CommitOffsets{"mailers", {{partition("orders"), start, metadata}}, false, fence}));
+  }
+  void configure(std::string_view name, std::string_view value) {
+    EXPECT_FALSE(groups.run(command::ConfigureGroup{"mailers", config_edit(name, value)}));
+  }
+  static state::ShareWindow done_after_first(std::uint32_t count) {
+    state::ShareWindow window;
+    window.append({});
+    window.append({.state = state::ShareRecord::State::done}, count);
+    return window;
+  }
+
+  const command::GroupFence fence{.generation = 0, .is_share = true};
+};
+
+TEST_F(QueueRules, AChangedWindowIsProgressAndNoResetIsAdvised) {
+  for (std::uint32_t done = 1; done <= 3; ++done) {
+    store(0, done_after_first(done));
+    EXPECT_EQ(found(100s), "");
+  }
+  EXPECT_EQ(found(100s), "stalled-group mailers");
+  EXPECT_THAT(first().summary, HasSubstr("with a lag of 7"));
+  EXPECT_EQ(first().command, "bellwetherctl group mailers");
+}
+
+TEST_F(QueueRules, AJobThatLaterOnesKeepPassingIsReportedAfterAllItsAttempts) {
+  configure("share.window.mode", "unfinished");
+  for (std::uint32_t done = 1; done <= 3; ++done) {
+    store(0, done_after_first(done));
+    EXPECT_EQ(found(done < 3 ? 80s : 79s), "");
+  }
+  EXPECT_EQ(found(1s), "stalled-group mailers");
+  EXPECT_EQ(first().command, "bellwetherctl group mailers --jobs");
+}
+
+TEST_F(QueueRules, AJobMayTakeAsLongAsItsLock) {
+  configure("share.record.lock.duration.ms", "600000");
+  EXPECT_EQ(found(689s), "");
+  EXPECT_EQ(found(1s), "stalled-group mailers");
+}
+
+TEST_F(QueueRules, AJobMayWaitForItsDelayAndItsLongestBackOff) {
+  configure("share.retry.backoff.ms", "10000");
+  configure("share.delivery.delay.ms", "300000");
+  EXPECT_EQ(found(90s + 30s + 80s + 299s), "");
+  EXPECT_EQ(found(1s), "stalled-group mailers");
+}
+
+TEST_F(QueueRules, APartitionMayWaitForItsTurnUnlessItsWindowIsFull) {
+  configure("share.partition.max.record.locks", "100");
+  ASSERT_TRUE(topics.set({"orders", 2}, TopicId{200}));
+  const PartitionId second = topics.find("orders")->partitions.at(1);
+  ASSERT_NE(topics.place({.count = 10, .part = second, .offset = 0}, true), nullptr);
+  Offset next = 0;
+  const auto finish_a_job_elsewhere = [&] {
+    EXPECT_FALSE(groups.run(command::CommitOffsets{"mailers", {{second, ++next}}, false, fence}));
+    return found(100s);
+  };
+  for (int round = 0; round < 3; ++round) EXPECT_EQ(finish_a_job_elsewhere(), "");
+  append("orders", 100);
+  store(0, done_after_first(99));
+  EXPECT_EQ(finish_a_job_elsewhere(), "");
+  EXPECT_EQ(finish_a_job_elsewhere(), "stalled-group mailers");
+}
+
+TEST_F(QueueRules, ProgressInAnotherTopicHidesNoStall) {
+  const PartitionId other = topics.find("legacy")->partitions.at(0);
+  for (Offset next = 1; next < 3; ++next) {
+    EXPECT_FALSE(groups.run(command::CommitOffsets{"mailers", {{other, next}}, false, fence}));
+    EXPECT_EQ(found(70s), next == 1 ? "" : "stalled-group mailers");
+  }
+}
+
+TEST_F(QueueRules, FailedJobsAreListedForAnHour) {
+  store(10, {.totals = {.dead_letters = 7}, .runs = {}});
+  EXPECT_EQ(found(), "failed-jobs mailers");
+  EXPECT_EQ(first().command, "bellwetherctl redrive mailers");
+  store(10, {.totals = {.dead_letters = 7, .skipped = 3}, .runs = {}});
+  EXPECT_EQ(found(59min), "failed-jobs mailers");
+  EXPECT_THAT(first().summary, HasSubstr("failed 10 jobs of orders, and has skipped 3"));
+  EXPECT_EQ(found(1min), "");
+}
+
+TEST_F(QueueRules, ExpiringLocksNeedAWorkerLimitAndThenALongerLock) {
+  expiring_locks["mailers"] = 40;
+  EXPECT_EQ(found(), "expiring-locks mailers");
+  EXPECT_THAT(first().command, HasSubstr("share.worker.max.record.locks=1"));
+  configure("share.worker.max.record.locks", "1");
+  EXPECT_THAT(first().command, HasSubstr("share.record.lock.duration.ms=60000"));
+}
+
+TEST_F(QueueRules, TheGroupOfARedriveNeverStalls) {
+  store(10, {});
+  commit("legacy", 0, "mailers.redrive");
+  commit("legacy", 0, "billing.redrive");
+  EXPECT_EQ(found(24h), "stalled-group billing.redrive");
+}
+
+TEST_F(QueueRules, LostJobsCountOnceAndStayListedAfterTheStartHasMoved) {
+  store(0, done_after_first(3));
+  first_kept = 10;
+  EXPECT_EQ(found(), "lost-messages mailers");
+  store(10, {.totals = {.lost = 7}, .runs = {}});
+  EXPECT_EQ(found(59min), "lost-messages mailers");
+  EXPECT_THAT(first().summary, HasSubstr("has lost 7 jobs of orders"));
+  EXPECT_EQ(found(1min), "");
+  EXPECT_EQ(history.lost_messages, 7U);
+}
+
+TEST_F(QueueRules, ALossBetweenTwoLooksIsListedButNotAgainAfterARestart) {
+  store(10, {.totals = {.lost = 10}, .runs = {}});
+  EXPECT_EQ(found(), "lost-messages mailers");
+  history = {};
+  EXPECT_EQ(found(), "");
+}
+
+TEST_F(QueueRules, ADeadLetterTopicThatTakesNoLettersIsNamed) {
+  for (const auto& [topic, reason] : {std::pair<std::string, std::string>{"absent", " does not exist"},
+                                      {"legacy", " does not allow"},
+                                      {"orders", " is one that it takes jobs from"}}) {
+    configure("errors.deadletterqueue.topic.name", topic);
+    EXPECT_EQ(found(), "dead-letter-topic mailers");
+    EXPECT_THAT(first().summary, HasSubstr(topic + reason));
+  }
+}
+
+}  // namespace
+}  // namespace bellwether::problems::rules_test
