@@ -90,7 +90,7 @@ asio::awaitable<void> Announcer::run() {
       store.watch(catalog::range_of_all(), service::own_work, [this] { std::exchange(changed_, {}).set(); });
   while (!is_stopping_) {
     const auto began = Clock::now();
-    if (is_due_to_announce() || has_lost_address()) {
+    if (is_due_to_announce() || has_lost_address() || has_regained_address()) {
       co_await announce();
     } else {
       co_await renew();
@@ -239,11 +239,20 @@ asio::awaitable<void> Announcer::remove_former_name() {
 
 bool Announcer::has_lost_address() const { return options_.advertise.empty() && !is_own_address(address_); }
 
+bool Announcer::has_regained_address() const {
+  return settings::is_loopback(address_) && is_own_address(lost_address_);
+}
+
 // The address stays as long as the machine has it, because clients use it. A member on this machine is
 // reached from a loopback address, which is of use only if the others are, too.
 asio::awaitable<bool> Announcer::find_address() {
   if (!options_.advertise.empty()) co_return true;
+  if (has_regained_address()) {
+    address_ = std::exchange(lost_address_, {});
+    co_return true;
+  }
   if (has_lost_address()) {
+    lost_address_ = address_;
     // Each connection from the lost address would cost a timeout, and the host has only 15 s.
     cluster_.forget_connections();
   } else if (announced_ || !settings::is_loopback(address_)) {

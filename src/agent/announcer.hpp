@@ -57,6 +57,7 @@ class Announcer {
   asio::awaitable<bool> end_sessions_of_former_boot();
   asio::awaitable<void> remove_former_name();
   bool has_lost_address() const;
+  bool has_regained_address() const;
   asio::awaitable<bool> find_address();
   asio::awaitable<std::string> encode_host();
   // `query` has further parameters, each after an ampersand.
@@ -72,6 +73,8 @@ class Announcer {
   LocalStore& store_;
   Cluster& cluster_;
   std::string address_;
+  // A host that has fallen back to loopback returns to this address when the machine has it again.
+  std::string lost_address_;
   // This text names the cluster, and the state of the host's records in it at the last call.
   std::string fingerprint_;
   std::vector<std::string> voters_;

@@ -28,3 +28,17 @@ class AgentAddress(AgentTest):
                        f"ip address del {agent.host.ip}/24 dev eth0")
         until(lambda: get(member, "/v1/hosts")["hosts"][0]["address"] == new, "the catalog has the new address")
         self.assertTrue(get(member, f"/v1/session/info/{session}"))
+
+    def test_a_host_returns_from_loopback_when_its_address_is_back(self) -> None:
+        """Beside a member, a short loss of the address used to leave the host at 127.0.0.1 for ever."""
+        agent = self.cluster.new_agent()
+        assert agent.host
+        own, member = agent.host.ip, self.cluster.new_node()
+        member.entrance, member.own_flags = agent.host.entrance, ["--bind", "0.0.0.0", "--advertise", own]
+        member.address = f"{own}:{member.port}"
+        member.start("--makeMasterOnError", "--clusterip", member.address, "--join-timeout", "1")
+        until(lambda: self.cluster.is_voter(member), "the member leads")
+        agent.start("--clusterip", f"127.0.0.1:{member.port}", "--clusterip", member.address).wait_until_ready()
+        for change, expected in (("del", "127.0.0.1"), ("add", own)):
+            agent.host.run("ip", "address", change, f"{own}/24", "dev", "eth0")
+            until(lambda: get(agent, "/v1/hosts")["hosts"][0]["address"] == expected, f"the host is at {expected}")
