@@ -64,6 +64,8 @@ asio::awaitable<void> FormerTokens::forget_superseded(std::string present) {
   names.insert(co_await name_of_(std::move(present)));
   for (const FormerPtr& former : tokens) {
     if (former->name.empty()) former->name = co_await name_of_(former->token);
+    // A JWT that has expired before its first look-up never gets a name.
+    if (former->name.empty()) former->needs_check = true;
     if (!former->name.empty() && !names.insert(former->name).second) std::erase(tokens_, former);
   }
 }
@@ -71,7 +73,7 @@ asio::awaitable<void> FormerTokens::forget_superseded(std::string present) {
 asio::awaitable<void> FormerTokens::forget_refused(IsRefused is_refused) {
   const std::vector<FormerPtr> tokens = tokens_;
   for (const FormerPtr& former : tokens) {
-    if (!std::exchange(former->has_got_refusal, false)) continue;
+    if (!std::exchange(former->needs_check, false)) continue;
     if (co_await is_refused(former->token)) std::erase(tokens_, former);
   }
 }
@@ -88,7 +90,7 @@ asio::awaitable<http::Response> FormerTokens::forward(client::HttpCall call, Sen
     http::Response response = co_await send(with_token(call, owner->token));
     // After a revocation the present token gets the 404 that makes a program open a new session.
     if (response.status != forbidden) co_return response;
-    owner->has_got_refusal = true;
+    owner->needs_check = true;
   }
   http::Response refusal = co_await send(call);
   if (refusal.status != forbidden) co_return refusal;
@@ -99,7 +101,7 @@ asio::awaitable<http::Response> FormerTokens::forward(client::HttpCall call, Sen
     client::HttpCall renewal{
         .method = "PUT", .target = std::string(renew_path) + to_string(*session), .token = former->token};
     http::Response renewed = co_await send(std::move(renewal));
-    if (renewed.status == forbidden) former->has_got_refusal = true;
+    if (renewed.status == forbidden) former->needs_check = true;
     if (renewed.status == forbidden || renewed.status == 404) continue;
     if (renewed.status != 200) co_return renewed;
     if (owners_.size() >= remembered_sessions_max) owners_.clear();

@@ -44,8 +44,8 @@ class FormerTokens {
   void add(std::string token);
   // Forgets each token whose name a later one has, including the present token.
   asio::awaitable<void> forget_superseded(std::string present);
-  // Forgets the revoked and expired tokens. Only those that have got a 403 are checked, because the members
-  // would list an unused token as in use.
+  // Forgets the revoked and expired tokens. Only those that have got a 403 or have no name are checked,
+  // because the members would list an unused token as in use.
   asio::awaitable<void> forget_refused(IsRefused is_refused);
   // Sends a call that has the present default token, or sends it with the former token that its session
   // needs.
@@ -55,7 +55,7 @@ class FormerTokens {
   struct Former {
     std::string token;
     std::string name = {};
-    bool has_got_refusal = false;
+    bool needs_check = false;
   };
   using FormerPtr = std::shared_ptr<Former>;
 

@@ -96,6 +96,21 @@ TEST_F(FormerTokensTest, AnotherNamesSessionStaysRefused) {
   EXPECT_EQ(use(session_id_of(1, 1), 2), "403 b1");
 }
 
+// An expired JWT once stayed for ever, and cost each call of a session a refused request.
+TEST_F(FormerTokensTest, ARefusedTokenWithoutANameIsForgotten) {
+  const auto check_with = [this](FormerTokens::IsRefused is_refused) {
+    EXPECT_EQ(use(session_id_of(1, 1), 1), "404 a0");
+    transport::start_coroutine(io.get_executor(), former.forget_refused(std::move(is_refused)));
+    io.restart();
+    io.run();
+  };
+  former.add("");
+  check_with([](std::string) -> asio::awaitable<bool> { co_return false; });
+  EXPECT_FALSE(former.is_empty());
+  check_with([](std::string) -> asio::awaitable<bool> { co_return true; });
+  EXPECT_TRUE(former.is_empty());
+}
+
 TEST(FormerTokens, OnlyACallThatUsesASessionNamesIt) {
   const std::string id = to_string(session_id_of(1, 1));
   EXPECT_TRUE(session_in_target({"PUT", "/v1/kv/k?release=" + id}));
