@@ -134,12 +134,12 @@ asio::awaitable<std::optional<HostProblem>> Announcer::until_sessions_allowed(
   co_return std::nullopt;
 }
 
-// A machine that returns with another address is refused until its own former host is critical.
+// A machine or a container that returns with another address is refused until its own former host is critical.
+// A program that starts meanwhile must not fail for that.
 std::string Announcer::why_name_is_taken() const {
-  if (!problem_ || !name_taken_since_) return {};
-  const std::string& former = store_.notes().announced_address;
-  const bool has_moved = !former.empty() && former != address_;
-  return has_moved && Clock::now() < *name_taken_since_ + left_behind_for ? std::string() : problem_->what;
+  const bool is_lasting =
+      problem_ && name_taken_since_ && Clock::now() >= *name_taken_since_ + left_behind_for;
+  return is_lasting ? problem_->what : std::string();
 }
 
 void Announcer::require_checks(catalog::Registry::CheckIds checks) {
@@ -191,7 +191,7 @@ asio::awaitable<void> Announcer::renew() {
 
 asio::awaitable<void> Announcer::leave() {
   if (address_.empty()) co_return;
-  const Outcome outcome = co_await call_about(options_.node_name, "DELETE");
+  const Outcome outcome = co_await call_about(options_.node_name, address_, "DELETE");
   if (outcome && outcome->status == 200) co_return node::log::info("this host has left the catalog");
   // The name belongs to another agent then, and this one has nothing to remove.
   if (outcome && outcome->status == 409) co_return;
@@ -200,7 +200,7 @@ asio::awaitable<void> Announcer::leave() {
 }
 
 asio::awaitable<bool> Announcer::end_sessions_of_former_boot() {
-  const Outcome outcome = co_await call_about(options_.node_name, "DELETE", only_sessions);
+  const Outcome outcome = co_await call_about(options_.node_name, address_, "DELETE", only_sessions);
   if (!outcome || outcome->status != 200) {
     report(outcome);
     // A member may still carry out a call in doubt, which would then end the sessions of this boot.
@@ -217,10 +217,11 @@ asio::awaitable<bool> Announcer::end_sessions_of_former_boot() {
   co_return true;
 }
 
-// The call has the present address, so that a clone of a machine cannot remove its living original.
+// No agent has the address of this call, so it fails while the host lives. That may be the original of which this
+// agent has a copied directory.
 asio::awaitable<void> Announcer::remove_former_name() {
   const std::string name = store_.notes().former_names.front();
-  const Outcome outcome = co_await call_about(name, "DELETE");
+  const Outcome outcome = co_await call_about(name, "none", "DELETE");
   if (!outcome) co_return;
   if (outcome->status == 409) {
     if (!former_name_taken_since_) former_name_taken_since_ = Clock::now();
@@ -297,13 +298,14 @@ asio::awaitable<std::string> Announcer::encode_host() {
   co_return std::move(*body);
 }
 
-asio::awaitable<Announcer::Outcome> Announcer::call_about(const std::string& name, std::string method,
-                                                          const std::string& query, std::string body) {
+asio::awaitable<Announcer::Outcome> Announcer::call_about(const std::string& name, const std::string& address,
+                                                          std::string method, const std::string& query,
+                                                          std::string body) {
   client::HttpTerms terms = Cluster::terms(Cluster::member_within + client::time_to_send(body.size()));
   terms.is_unsupported = is_of_older_release;
   terms.may_repeat = query != only_sessions;
   std::string target = std::string(consul::HostCalls::path_prefix) + name +
-                       "?address=" + client::percent_encoded(address_) + query;
+                       "?address=" + client::percent_encoded(address) + query;
   return cluster_.call({std::move(method), std::move(target), std::move(body)}, std::move(terms));
 }
 
@@ -312,7 +314,7 @@ asio::awaitable<Announcer::Outcome> Announcer::put_host(std::string body) {
   const auto began = Clock::now();
   const bool moves = began < name_held_until_ && living_address_ != address_;
   const std::string query = moves ? "&former=" + client::percent_encoded(living_address_) : std::string();
-  Outcome outcome = co_await call_about(options_.node_name, "PUT", query, std::move(body));
+  Outcome outcome = co_await call_about(options_.node_name, address_, "PUT", query, std::move(body));
   if (outcome && outcome->status == 200) {
     name_held_until_ = began + host_lifetime;
     living_address_ = address_;
@@ -327,12 +329,12 @@ bool Announcer::accept(const Outcome& outcome) try {
   const auto fields = nlohmann::json::parse(outcome->body);
   Notes notes = store_.notes();
   notes.address = options_.advertise.empty() ? address_ : std::string();
+  const bool has_moved = notes.address != store_.notes().address;
   if (!notes.announced_name.empty() && notes.announced_name != options_.node_name)
     notes.former_names.push_back(notes.announced_name);
   std::erase_if(notes.former_names,
                 [this](const std::string& name) { return http::is_same_word(name, options_.node_name); });
   notes.announced_name = options_.node_name;
-  const bool has_moved = std::exchange(notes.announced_address, address_) != address_;
   fields.at("voters").get_to(notes.members);
   fields.at("datacenter").get_to(notes.datacenter);
   fields.at("session_ttl_min_ms").get_to(notes.session_ttl_min_ms);

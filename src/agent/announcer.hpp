@@ -61,7 +61,7 @@ class Announcer {
   asio::awaitable<bool> find_address();
   asio::awaitable<std::string> encode_host();
   // `query` has further parameters, each after an ampersand.
-  asio::awaitable<Outcome> call_about(const std::string& name, std::string method,
+  asio::awaitable<Outcome> call_about(const std::string& name, const std::string& address, std::string method,
                                       const std::string& query = {}, std::string body = {});
   // Announces the host, or renews it if the body is empty.
   asio::awaitable<Outcome> put_host(std::string body);

@@ -6,6 +6,7 @@
 #include <asio/signal_set.hpp>
 #include <csignal>
 #include <cstdlib>
+#include <filesystem>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -183,9 +184,15 @@ class Program {
     return line;
   }
 
-  // Returns the directory of service files that the configuration names by now.
+  // Returns the directory of service files that the configuration names by now. A start script may have removed
+  // a generated file, so a missing one changes nothing.
   Result<std::string> read_config_again() {
-    if (options_.config_file.empty()) return options_.config_directory;
+    std::error_code unknown;
+    if (options_.config_file.empty()) return config_directory_;
+    if (!std::filesystem::is_regular_file(options_.config_file, unknown)) {
+      log::warn(options_.config_file + " cannot be read again, so its settings stay as they were");
+      return config_directory_;
+    }
     const Result<ConfigLines> lines = read_config_lines(options_.config_file);
     if (!lines) return tl::unexpected(lines.error());
     pending_restart_.clear();
@@ -214,6 +221,7 @@ class Program {
   void finish_reload(const std::string& directory, const Result<void>& loaded) {
     failed_reload_ = loaded ? "" : "the last reload has failed: " + loaded.error().what;
     if (loaded) {
+      config_directory_ = directory;
       log::info("read " + std::to_string(store_.notes().from_files.size()) + " services from --config-dir" +
                 (directory.empty() ? ", which is not set" : " " + directory));
     } else {
@@ -277,6 +285,7 @@ class Program {
   std::unique_ptr<transport::Listener> listener_;
   std::shared_ptr<catalog::Checker> checker_;
   int reloads_wanted_ = 0;
+  std::string config_directory_ = options_.config_directory;
   std::string failed_reload_;
   std::string pending_restart_;
   bool is_stopping_ = false;

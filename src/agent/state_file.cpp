@@ -50,7 +50,6 @@ std::string encode_state(const SavedState& state) {
                              {"address", notes.address},
                              {"from_files", notes.from_files},
                              {"announced_name", notes.announced_name},
-                             {"announced_address", notes.announced_address},
                              {"former_names", notes.former_names},
                              {"has_rebooted", notes.has_rebooted},
                              {"boot_id", state.boot_id},
@@ -71,7 +70,6 @@ Result<SavedState> decode_state(std::string_view text) try {
   fields->at("from_files").get_to(state.notes.from_files);
   // The first release of the agent wrote none of these four fields, and ignores them.
   state.notes.announced_name = fields->value("announced_name", "");
-  state.notes.announced_address = fields->value("announced_address", state.notes.address);
   state.notes.former_names = fields->value("former_names", std::vector<std::string>());
   state.notes.has_rebooted = fields->value("has_rebooted", false);
   fields->at("boot_id").get_to(state.boot_id);

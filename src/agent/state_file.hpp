@@ -29,9 +29,8 @@ struct Notes {
   std::string address;
   // The ids of the services that --config-dir has defined, each with the ids of its checks there.
   std::map<std::string, std::vector<std::string>> from_files;
-  // The cluster has last accepted the host under this name and address.
+  // The cluster has last accepted the host under this name.
   std::string announced_name;
-  std::string announced_address;
   // The host has had these names, and the agent has still to remove them from the catalog.
   std::vector<std::string> former_names;
   // The sessions of an earlier boot have still to be ended (AG15).

@@ -151,3 +151,11 @@ class AgentFiles(SharedAgentTest):
         configuration.write_text(f"config-dir = {self.folder}\nlog-level = debug\nclusterip={self.member.address}\n")
         self.assertIn("need a restart: log-level\n", self.reload())
         self.assertEqual(["db"], local_services(self.agent))
+        moved = configuration.rename(configuration.with_suffix(".moved"))
+        extra = self.folder / "b.json"
+        self.write(extra.name, service={"name": "web"})
+        self.assertIn("cannot be read again", self.reload())
+        self.assertEqual(["db", "web"], local_services(self.agent))
+        extra.unlink()
+        moved.rename(configuration)
+        self.reload()

@@ -119,6 +119,9 @@ class AgentServices(SharedAgentTest):
         until(lambda: "192.0.2.1 uses the name" in rival.said(), "the log names the other agent")
         self.assert_refused(409, "--node-name", call(self.member, "PUT", f"/v1/hosts/{owner.name}?address=192.0.2.2"))
         self.assert_refused(500, "uses the name", call(rival, "PUT", "/v1/session/create"))
+        # A recreated container is refused, too, until its predecessor is critical.
+        register(rival, "db")
+        until(lambda: call(rival, "PUT", REGISTER, {"Name": "db"}).status != 200, "the refusal has lasted")
         self.assert_refused(500, "uses the name", call(rival, "PUT", REGISTER, {"Name": "db"}))
         until(lambda: b"192.0.2.2 is refused" in self.cluster.ctl("hosts").stdout, "the list of hosts shows the rival")
         rival.leave()
@@ -145,6 +148,7 @@ class AgentServices(SharedAgentTest):
         former, agent.name = agent.name, f"{agent.name}-renamed"
         agent.own_flags[agent.own_flags.index(former)] = agent.name
         agent.start().wait_until_ready()
+        self.assertIn(former, health_of_hosts(self.member), "a host that seems alive may be the original of a copy")
         until(lambda: list(health_of_hosts(self.member)) == [agent.name], "only the new name is left")
 
     def test_a_host_that_was_deregistered_returns_while_its_agent_runs(self) -> None:
