@@ -409,7 +409,7 @@ void Node::depart(Departure::Way way) {
 void Node::begin_departure(Departure::Way way) {
   other_clusters_.stop();
   // The departure waits for these takes together with the forwarded writes, and admits no new ones.
-  forwarded.close();
+  service_.forwarded_writes().close();
   service_.end_takes();
   // Noted first: this process may end before it hears that the cluster has removed it. A disk that takes no writes would
   // hold up the leave itself.
