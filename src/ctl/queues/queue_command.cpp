@@ -101,8 +101,12 @@ class QueueSetup {
                   {dead_letter_copy_config, "true"},
                   {retry_backoff_config, "5000"},
                   {worker_limit_config, "1"}};
+    // `work` gives a group that it creates only these configs, and leaves the others to this command.
+    const Json configs_of_work = {{dead_letter_topic_config, name_ + ".dead"},
+                                  {dead_letter_copy_config, "true"}};
     // A config that is missing from a finished queue was removed on purpose.
-    const bool is_finished = has_own_topic() && config(dead_letter_topic_config) == name_ + ".dead";
+    const bool is_finished =
+        has_own_topic() && config(dead_letter_topic_config) == name_ + ".dead" && configs_ != configs_of_work;
     if (is_finished || serves_other_topics()) edits.clear();
     for (const auto& known : configs_.items()) edits.erase(known.key());
     for (const auto& [name, value] : options_.log.configs) {

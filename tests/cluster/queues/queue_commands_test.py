@@ -68,6 +68,18 @@ class QueueCommands(WorkTest, SharedClusterTest):
         self.assertNotEqual(0, refused.returncode)
         self.assertIn(b"reads other topics", refused.stderr)
 
+    def test_queue_completes_the_group_that_work_has_created(self) -> None:
+        """The dead letters from `work` made the queue look finished, so it got no back-off."""
+        self.put("job")
+        worker = self.start_worker(self.leader, "echo run >>out")
+        self.lines(1)
+        worker.terminate()
+        self.assertEqual(0, worker.wait(DEADLINE_S))
+        self.assertEqual({"share.auto.offset.reset": "earliest", "share.retry.backoff.ms": "5000",
+                          "share.worker.max.record.locks": "1", "errors.deadletterqueue.copy.record.enable": "true",
+                          "errors.deadletterqueue.topic.name": f"{self.name}.dead"},
+                         self.objects("queue", self.name)[0]["configs"])
+
     def test_only_a_second_interrupt_reaches_the_running_job(self) -> None:
         self.ctl("queue", self.name)
         self.put("job")
