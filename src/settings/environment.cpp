@@ -54,6 +54,8 @@ std::vector<std::string> misnamed_variables(const Environment& environment,
       continue;
     if (is_service_link(variable, value)) continue;
     const std::string own = variable.substr(variable_prefix.size());
+    // `bellwetherctl work` sets this variable for its command, which may run our programs.
+    if (own == "JOB_KEY") continue;
     const std::string meant = own.size() < name_letters_min ? "" : nearest(own, names);
     if (meant.empty()) continue;
     warnings.push_back("the variable " + variable + " is not known and has no effect (did you mean " +

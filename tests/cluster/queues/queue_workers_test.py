@@ -81,6 +81,15 @@ class QueueWorkers(WorkTest, SharedClusterTest):
         self.assertEqual('ada [{"name":"a","value":"b"}]', self.lines(1)[0])
         self.assertEqual([f"time limit on {socket.gethostname()}"], self.reasons(1))
 
+    def test_the_variables_of_a_job_cause_no_warning_in_its_command(self) -> None:
+        """bellwetherctl took BELLWETHER_JOB_KEY for a misspelled BELLWETHER_TOKEN."""
+        self.ctl("queue", self.name)
+        self.request("POST", f"topics/{self.name}/records", message="job", key="ada",
+                     headers=[{"name": "a", "value": "b"}])
+        command = f"{self.cluster.program('bellwetherctl')} topics --clusterip {self.leader.address}"
+        self.start_worker(self.leader, f"{command} >/dev/null 2>>out; echo end >>out")
+        self.assertEqual(["end"], self.lines(1))
+
     def test_a_killed_worker_takes_only_its_running_commands_with_it(self) -> None:
         self.ctl("queue", self.name)
         self.put("exit", "wait")
