@@ -11,6 +11,7 @@ from dashboard_test import ENTER, ESCAPE, HOSTILE, TAB
 from harness.browser import Page
 from harness.curl import curl
 from harness.waiting import TimedOut, until
+from http_worker import HttpWorker
 from small_kafka import Connection
 from small_kafka_groups import SYNC_GROUP, Member, commit
 from small_kafka_share import EARLIEST, REJECT, Worker
@@ -296,6 +297,21 @@ class DashboardViews(dashboard_test.InBrowser):
         self.see(page, "#notice", "Reset 1 partition")
         self.see_column("Offsets in emails", 1, ["10"])
         self.call("DELETE", "groups/mailers")
+
+    def test_shows_the_http_workers_and_the_letters_to_redrive(self) -> None:
+        self.cluster.ctl("queue", "thumbnails").check_returncode()
+        self.produce("thumbnails", 0, {"message": "fails"}, {"message": "runs"})
+        worker = HttpWorker(self.leader.address, "thumbnails", "thumbnails")
+        self.assertEqual(200, worker.settle("reject", worker.take()))
+        running = worker.take()
+        self.see(self.show("groups"), "#view", "thumbnails has HTTP workers, with 0 waiting takes and 1 held lock.")
+        page = self.show("groups/thumbnails")
+        self.see(page, "#view", "Held locks")
+        self.see(page, "#view", "To redrive")
+        self.assertEqual(200, worker.settle("accept", running))
+        self.show("keys")
+        for path in ("groups/thumbnails", "topics/thumbnails", "topics/thumbnails.dead"):
+            self.call("DELETE", path)
 
     def test_edits_keys_without_losing_another_change_or_the_flags(self) -> None:
         session = json.loads(self.call("PUT", "session/create", {}))["ID"]

@@ -1,20 +1,26 @@
 """Stuck jobs, and what happens when workers and members stop or die (QU17 to QU22)."""
 import concurrent.futures
 import gzip
+import http.client
 import json
 import os
 import pathlib
 import signal
 import socket
+import ssl
 import urllib.parse
 
 from case import SharedClusterTest
+from closed import Access
 from harness.waiting import DEADLINE_S, until
 from http_worker import HttpWorker
 from kafka_queue_failures_test import STEADY
+from kafka_queue_topics_test import NON_EMPTY_GROUP
 from kafka_test import one_part, part_in
 from queue_commands_test import NO_BACKOFF, WorkTest
 from small_kafka import PRODUCE, batch, varint, with_gzip
+from small_kafka_groups import DELETE_GROUPS
+from small_kafka_share import DELETE_SHARE_OFFSETS
 
 NO_WORKER_LIMIT = ("--config", "share.worker.max.record.locks=0")
 
@@ -81,6 +87,22 @@ class QueueWorkers(WorkTest, SharedClusterTest):
         self.assertEqual('ada [{"name":"a","value":"b"}]', self.lines(1)[0])
         self.assertEqual([f"time limit on {socket.gethostname()}"], self.reasons(1))
 
+    def test_a_command_that_ignores_sigterm_is_killed_after_its_time_limit(self) -> None:
+        self.ctl("queue", self.name)
+        self.put("job")
+        self.start_worker(self.leader, 'trap "" TERM; sleep 600 & echo $! >>out; wait', "--time-limit", "1s")
+        child = self.lines(1)[0]
+        until(lambda: not is_alive(child), "the command's child is killed")
+
+    def test_a_key_or_headers_that_no_variable_can_hold_are_left_out(self) -> None:
+        self.ctl("queue", self.name)
+        large = "x" * (32 * 1024 + 1)
+        for fields in ({"key": "a\0b"}, {"key": large}, {"key": large[1:], "headers": [{"name": "a", "value": large}]}):
+            self.request("POST", f"topics/{self.name}/records", message="job", **fields)
+        self.start_worker(self.leader,
+                          'echo "key ${BELLWETHER_JOB_KEY+set}, headers ${BELLWETHER_JOB_HEADERS+set}" >>out')
+        self.assertEqual(["key , headers ", "key , headers ", "key set, headers "], self.lines(3))
+
     def test_the_variables_of_a_job_cause_no_warning_in_its_command(self) -> None:
         """bellwetherctl took BELLWETHER_JOB_KEY for a misspelled BELLWETHER_TOKEN."""
         self.ctl("queue", self.name)
@@ -143,6 +165,14 @@ class QueueWorkers(WorkTest, SharedClusterTest):
         waiting.sock.settimeout(min(DEADLINE_S, 20))
         self.assertEqual((200, ["job"]), (worker.receive(waiting), [job["message"] for job in worker.last]))
 
+    def test_a_waiting_take_prevents_the_deletions_of_kafka(self) -> None:
+        self.ctl("queue", self.name)
+        self.addCleanup(self.http_worker().send("take?wait=60s").close)
+        self.wait_for_takes(1)
+        offsets = self.ask(DELETE_SHARE_OFFSETS, 0, group=self.name, topics=[{"name": self.name}])
+        [group] = self.ask(DELETE_GROUPS, 2, groups=[self.name])["groups"]
+        self.assertEqual((NON_EMPTY_GROUP, NON_EMPTY_GROUP), (offsets["error"], group["error"]))
+
     def test_no_take_is_empty_while_jobs_wait_and_two_redrives_repeat_each_job_once(self) -> None:
         self.ctl("queue", self.name, *NO_BACKOFF)
         self.put(*map(str, range(200)))
@@ -158,6 +188,24 @@ class QueueWorkers(WorkTest, SharedClusterTest):
         self.assertEqual(0, self.objects("group", self.name)[0]["letters_to_redrive"])
 
 
+class SecuredStop(WorkTest):
+    def test_a_follower_that_stops_responds_to_its_takes_under_tls(self) -> None:
+        access = Access(self.addCleanup).use(self.addCleanup)
+        self.cluster.start(2)
+        leader = self.cluster.wait_until_whole(2)
+        [follower] = [node for node in self.cluster.nodes if node is not leader]
+        self.ctl("queue", self.name)
+        waiting = http.client.HTTPSConnection(follower.address, timeout=DEADLINE_S,
+                                              context=ssl.create_default_context(cafile=access.authority))
+        self.addCleanup(waiting.close)
+        waiting.request("POST", f"/v1/groups/{self.name}/{self.name}/take?wait=60s",
+                        headers={"Authorization": f"Bearer {access.token('mailer', f'read={self.name}')}"})
+        until(lambda: "waiting takes" in self.ctl("queues"), "the take waits")
+        follower.stop()
+        response = waiting.getresponse()
+        self.assertEqual((503, "leaving"), (response.status, json.load(response)["code"]))
+
+
 class FirstFailedJob(WorkTest):
     def test_doctor_reports_a_new_members_first_dead_letter_until_its_redrive(self) -> None:
         """The first look at the groups came after five seconds, and took earlier failures for old ones."""
@@ -171,3 +219,23 @@ class FirstFailedJob(WorkTest):
         self.ctl("redrive", self.name)
         self.assertNotIn(b"lately failed", self.cluster.ctl("doctor").stdout)
         self.assertIn("to redrive", self.ctl("queues"))
+
+
+class AdviceOnQueues(WorkTest):
+    def advice(self, words: str) -> str:
+        """Returns what `doctor` prints, once it has these words."""
+        def report() -> str:
+            text: str = self.cluster.ctl("doctor", "--after", "1ms").stdout.decode()
+            return text if words in text else ""
+        return str(until(report, f"doctor says: {words}"))
+
+    def test_doctor_advises_neither_to_remove_a_group_with_http_workers_nor_a_config_that_it_has(self) -> None:
+        [node] = self.cluster.start(1)
+        self.ctl("queue", self.name)
+        self.put("job")
+        worker = HttpWorker(node.address, self.name, self.name)
+        jobs = worker.take()
+        self.assertNotIn("--remove", self.advice("--jobs"))
+        self.ctl("topic", f"{self.name}.dead", "--remove", "--yes")
+        self.assertEqual(200, worker.settle("reject", jobs))
+        self.assertNotIn("give the group a dead-letter topic", self.advice("without a dead letter"))
