@@ -145,12 +145,15 @@ void check_failed_jobs(const state::ConsumerGroup& group, const std::string& top
     problem.summary += ", and has " + plural(remaining, "dead letter") + " left to redrive";
   if (skipped > 0) {
     problem.summary += ", and has skipped " + std::to_string(skipped) + " of them without a dead letter";
-    problem.advice = !ShareSettings(group.configs()).dead_letter_topic.empty()
-                         ? "Find the cause in the workers' logs. The leader's log says why the group's "
-                           "dead-letter topic has not taken their letters:"
-                         : "Find the cause in the workers' logs. To keep failed jobs and to survive outages, "
-                           "give the group a "
-                           "dead-letter topic and a back-off, as docs/queues.md describes:";
+    problem.advice = "Find the cause in the workers' logs. ";
+    if (ShareSettings(group.configs()).dead_letter_topic.empty()) {
+      problem.advice +=
+          "To keep failed jobs and to survive outages, give the group a dead-letter topic and a "
+          "back-off, as docs/queues.md describes:";
+    } else {
+      problem.advice +=
+          "The leader's log says why the dead-letter topic has not taken their letters. To see the group:";
+    }
     problem.command = std::exchange(problem.inspect, {});
   }
   report.add(std::move(problem));

@@ -4,6 +4,7 @@
 #include <tuple>
 
 #include "base/random_name.hpp"
+#include "ctl/commands.hpp"
 #include "ctl/http_calls.hpp"
 
 namespace bellwether::ctl {
@@ -26,11 +27,12 @@ RedriveClaim::~RedriveClaim() {
 
 Result<void> RedriveClaim::take() {
   const auto deadline = std::chrono::steady_clock::now() + claim_lasts + claim_renewed_every;
-  for (;;) {
+  for (bool is_first = true;; is_first = false) {
     auto taken = ask_for(claim_lasts);
     if (taken || taken.error().code != std::errc::device_or_resource_busy ||
         std::chrono::steady_clock::now() > deadline)
       return taken;
+    if (is_first) warn("another redrive of this group is running or has crashed; waiting for up to 15 s");
     std::this_thread::sleep_for(claim_retried_every);  // claims have no queue
   }
 }

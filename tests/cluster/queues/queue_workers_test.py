@@ -183,8 +183,12 @@ class QueueWorkers(WorkTest, SharedClusterTest):
         with concurrent.futures.ThreadPoolExecutor(8) as pool:
             self.assertEqual({200}, set(pool.map(reject_one, range(200))))
             self.wait_for_jobs(dead_letters=200)
-            runs = pool.map(lambda _: json.loads(self.ctl("redrive", self.name, "--json"))["redriven"], range(2))
-            self.assertEqual([0, 200], sorted(runs))
+            done = list(pool.map(lambda _: self.cluster.ctl("redrive", self.name, "--json"), range(2)))
+        for run in done:
+            self.assertEqual(0, run.returncode, run)
+            self.assertRegex(run.stderr, rb"^(bellwetherctl: another redrive .*\n)?$")
+        runs = [json.loads(run.stdout)["redriven"] for run in done]
+        self.assertEqual([0, 200], sorted(runs))
         self.assertEqual(0, self.objects("group", self.name)[0]["letters_to_redrive"])
 
 
