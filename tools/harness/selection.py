@@ -18,7 +18,8 @@ from harness.compile_flags import CompileFlags
 from harness.includes import Includes, reachable
 
 TOP = pathlib.Path(__file__).resolve().parents[2]
-PYTHON_FOLDERS = ("tests/cluster", *TOP.glob("tests/cluster/*/"), "tests/measure", "tools", "tools/harness")
+PYTHON_FOLDERS = (*(TOP / name for name in ("tests/cluster", "tests/measure", "tools", "tools/harness")),
+                  *TOP.glob("tests/cluster/*/"))
 EVERYTHING = {"ordinary", "googletest", "few-seeds", "lint"}
 # These files and folders select tests without a cluster, by their labels. tests/cluster/subjects.py has the others.
 LABELS = {
@@ -59,7 +60,7 @@ class Test(NamedTuple):
 def imports_of(path: pathlib.Path) -> set[pathlib.Path]:
     lines = re.findall(r"^\s*(?:from harness import (.+)|(?:from|import) ([\w.]+))", path.read_text(), re.MULTILINE)
     names = {name.strip().replace(".", "/") for line in lines for name in "".join(line).split(",")}
-    return {file for name in names for folder in PYTHON_FOLDERS if (file := TOP / folder / f"{name}.py").is_file()}
+    return {file for name in names for folder in PYTHON_FOLDERS if (file := folder / f"{name}.py").is_file()}
 
 
 def stand_ins_for(path: pathlib.Path) -> set[pathlib.Path]:
