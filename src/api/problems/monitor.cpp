@@ -167,9 +167,9 @@ void Monitor::look_once_in_sync(Time at_latest) {
     if (!self || error) return;
     const bool is_in_sync = self->service_.sync_state() == service::SyncState::in_sync;
     // A look that has found the member behind after all is not repeated at once.
-    if (!(is_in_sync && self->may_hurry_at_ <= Time::clock::now()) && Time::clock::now() < at_latest)
+    if (!(is_in_sync && self->may_look_early_at_ <= Time::clock::now()) && Time::clock::now() < at_latest)
       return self->look_once_in_sync(at_latest);
-    self->may_hurry_at_ = Time::clock::now() + 10 * checked_every;
+    self->may_look_early_at_ = Time::clock::now() + 10 * checked_every;
     self->look();
   });
 }

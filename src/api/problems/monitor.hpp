@@ -43,6 +43,8 @@ class Monitor : public service::ProblemList, public std::enable_shared_from_this
   std::shared_ptr<const Report> report_ = std::make_shared<Report>(service::ProblemQuery());
   std::set<std::string> logged_expiries_;
   Time may_hurry_at_;
+  // The first looks have a limit of their own, so that they do not suppress one that look_soon() asks for.
+  Time may_look_early_at_;
 };
 
 }  // namespace bellwether::problems
