@@ -63,6 +63,11 @@ class LoginRightsInAnUpgrade(WithJwts):
         if name.endswith("/v1/hosts/") and not RELEASES_WITHOUT_HTTP_WORKERS.isdisjoint(OLD_PROGRAMS.parts):
             refused, removal = ANNOUNCE_HOST._replace(status=501), Http("DELETE", ANNOUNCE_HOST.target)
             return [("HTTP", partial(self.by_http, protocol, refused if name.startswith("PUT") else removal))]
+        if name.endswith("/v1/groups/*/*/claim"):
+            # No older leader knows the call, so `redrive` goes on without a claim after either status.
+            status = 400 if RELEASES_WITHOUT_HTTP_WORKERS.isdisjoint(OLD_PROGRAMS.parts) else 501
+            claim = Http("POST", f"{QUEUE}/claim?holder=1&for=0", status=status)
+            return [("HTTP", partial(self.by_http, protocol, claim))]
         if "/v1/groups/*/*/" not in name or RELEASES_WITHOUT_HTTP_WORKERS.isdisjoint(OLD_PROGRAMS.parts):
             return super().ways(protocol, name)
         action = name.rpartition("/")[2]
