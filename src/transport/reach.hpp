@@ -10,9 +10,10 @@
 namespace bellwether::transport {
 
 enum class Reach {
-  own,    // the client's own machine
-  local,  // as `any` for a client on this machine, which could connect there itself, and else as `own`
-  any,    // every address but link-local ones
+  own,  // the client's own machine
+  // A client on this machine could connect anywhere itself, so it gets `any`. Other clients get `own`.
+  local,
+  any,  // every address but link-local ones
   none,
 };
 

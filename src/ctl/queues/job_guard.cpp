@@ -24,7 +24,7 @@ tl::unexpected<Error> cannot_guard(int error) {
 
 // The worker may have threads, so this process makes only system calls.
 [[noreturn]] void guard_groups(int pipe, std::span<const pid_t> groups) {
-  // Whoever kills the worker by its process group or by its name must miss the guard.
+  // A signal to the worker's process group, or to all processes of its name, must miss the guard.
   ::setsid();
   ::prctl(PR_SET_NAME, "bw-job-guard");
   ::dup2(pipe, STDIN_FILENO);

@@ -3,10 +3,8 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
 #include <asio/io_context.hpp>
 #include <asio/signal_set.hpp>
-#include <climits>
 #include <csignal>
 #include <list>
 #include <nlohmann/json.hpp>
@@ -19,6 +17,7 @@
 #include "ctl/queues/job_process.hpp"
 #include "ctl/queues/worker_group.hpp"
 #include "protocol/job_calls.hpp"
+#include "settings/credentials.hpp"
 #include "transport/coroutine.hpp"
 
 namespace bellwether::ctl {
@@ -37,11 +36,6 @@ constexpr int rejecting_status = 65;
 int cannot_start(const Error& error) {
   not_done(error.what);
   return error.code == std::errc::no_such_file_or_directory ? 127 : 126;
-}
-
-std::string own_host_name() {
-  std::array<char, HOST_NAME_MAX + 1> name{};
-  return ::gethostname(name.data(), name.size() - 1) == 0 ? name.data() : "an unknown host";
 }
 
 class JobWorker {
@@ -302,7 +296,7 @@ class JobWorker {
   const std::string topic_;
   const std::string group_;
   const std::string path_;
-  const std::string host_ = own_host_name();
+  const std::string host_ = settings::name_of_machine();
   JobGuard guard_;
   client::Members members_{options_.members};
   asio::io_context io_{1};
