@@ -1,7 +1,8 @@
 # The layers that the client library is made of. The programs link the same objects, so nothing is compiled twice.
 set(library_layers base access protocol codec records transport settings client_attempts client library)
 # With a sanitizer these layers are optimized less: tests spend little time in them, and -Og saves a quarter of the compiler's time.
-set(outer_layers bucket_settings login_settings login producer node agent service http catalog consul dns grpc etcd syslog kafka)
+set(outer_layers bucket_settings login_settings login producer node agent service http catalog consul dns grpc etcd syslog kafka
+  schema_base schema_avro schema_protobuf schema_json schema registry)
 
 # bellwether_layer(NAME SOURCES ... DEPENDS ...): one static library for one folder of src/.
 # Only the layers named in DEPENDS are linked, so the dependencies point one way; tests/layering checks the includes.

@@ -52,6 +52,8 @@ endif()
 if(NOT Protobuf_FOUND OR NOT TARGET protobuf::protoc)
   list(APPEND missing_packages libprotobuf-dev protobuf-compiler)
 endif()
+# The parser of .proto files is part of libprotobuf, but Debian ships its header with libprotoc.
+bellwether_library(protobuf_parser libprotoc-dev google/protobuf/compiler/parser.h)
 
 if(BELLWETHER_STATIC)
   # Debian has no static spdlog or fmt, but both also work as headers alone.

@@ -23,6 +23,7 @@ MAY_INCLUDE = {
     "transport": {"base", "access", "protocol", "codec"},
     "settings": {"base", "access", "protocol", "codec", "transport"},
     "json_input": {"base", "protocol", "records", "settings"},
+    "schema": {"base"},
     "tracing": {"base", "transport", "settings"},
     "bucket": {"base", "access", "protocol", "codec", "state", "storage", "backup", "transport", "settings"},
     "client": {"base", "access", "protocol", "codec", "records", "transport"},
@@ -96,7 +97,7 @@ BANNED_IN_CORE = re.compile(
 ASIO_LAYERS = {"transport", "tracing", "bucket", "client", "library", "producer", "ctl", "login", "node", "agent", "tools",
                *FRONT_ENDS} - {"api/dashboard"}
 JSON_LAYERS = {"codec", "storage", "backup", "node", "client", "library", "ctl", "api/http", "api/consul", "tools",
-               "json_input", "bucket", "login", "agent"}
+               "json_input", "bucket", "login", "agent", "schema"}
 NEVER_IN_HEADER = re.compile(r"nlohmann/json\.hpp$")
 # The codec's own headers may hold the heavy one, since no other layer may include them.
 CODEC_PRIVATE = "protocol/json*"

@@ -1,0 +1,13 @@
+// schema/parse.hpp: parses a schema of any format.
+// Threads: no state.
+#pragma once
+
+#include "base/result.hpp"
+#include "schema/schema.hpp"
+
+namespace bellwether::schema {
+
+// The error names the place and the cause. The limits are checked before a library sees the text (SR12).
+Result<SchemaPtr> parse(const Source& source);
+
+}  // namespace bellwether::schema

@@ -1,0 +1,5 @@
+foreach(format avro protobuf json)
+  if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${format}/CMakeLists.txt)
+    add_subdirectory(${format})
+  endif()
+endforeach()
