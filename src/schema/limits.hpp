@@ -11,6 +11,9 @@ constexpr std::size_t schemas_max = 100;
 
 constexpr std::size_t json_depth_max = 128;
 
+// This bounds a name, a namespace and an alias, each by itself.
+constexpr std::size_t avro_name_bytes_max = 1024;
+
 // This bounds both the brackets of a text and the components of a dotted name.
 constexpr std::size_t protobuf_depth_max = 32;
 constexpr std::size_t protobuf_messages_max = 2000;
