@@ -1,0 +1,18 @@
+// schema/json/graph.hpp: checks the documents of a schema, and builds its nodes with all references resolved.
+// Cost:    each subschema is built once. The recursion follows the nesting of the text, and never a
+//          reference.
+#pragma once
+
+#include <deque>
+#include <vector>
+
+#include "base/result.hpp"
+#include "schema/json/node.hpp"
+#include "schema/json/value.hpp"
+
+namespace bellwether::schema::json {
+
+// The main document comes first. The nodes are added to `nodes`, and the main document's is returned.
+Result<const Node*> build_graph(const std::vector<Document>& documents, std::deque<Node>& nodes);
+
+}  // namespace bellwether::schema::json
