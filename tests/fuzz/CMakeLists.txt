@@ -15,6 +15,7 @@ function(bellwether_fuzz name)
   endif()
 endfunction()
 
+bellwether_fuzz(avro SOURCES avro_fuzz.cpp DEPENDS schema_avro)
 bellwether_fuzz(packet SOURCES packet_fuzz.cpp DEPENDS codec protocol)
 bellwether_fuzz(entry SOURCES entry_fuzz.cpp DEPENDS protocol)
 bellwether_fuzz(state SOURCES state_fuzz.cpp DEPENDS storage state)
