@@ -18,6 +18,7 @@
 #include "api/http/server.hpp"
 #include "api/kafka/server.hpp"
 #include "api/problems/monitor.hpp"
+#include "api/registry/front_end.hpp"
 #include "api/syslog/server.hpp"
 
 namespace bellwether::server {
@@ -62,8 +63,10 @@ node::Program::Languages make_languages(const node::Options& options, service::S
   const etcd::Service::Options etcd_options{options.keyring, options.store_bytes};
   auto etcd = std::make_shared<etcd::Service>(service, executor, etcd_options);
   auto gateway = std::make_shared<etcd::JsonGateway>(service, etcd);
-  std::vector<std::shared_ptr<http::FrontEnd>> all{std::move(consul), std::move(gateway),
-                                                   std::make_shared<dns::HttpFrontEnd>(dns)};
+  const registry::FrontEnd::Options registry_options{.store_bytes_max = options.store_bytes};
+  auto schemas = std::make_shared<registry::FrontEnd>(service, executor, registry_options);
+  std::vector<std::shared_ptr<http::FrontEnd>> all{
+      std::move(consul), std::move(gateway), std::make_shared<dns::HttpFrontEnd>(dns), std::move(schemas)};
   auto front_ends = std::make_shared<http::FrontEnds>(std::move(all));
   auto count_call = [&service](std::string_view method, std::string_view code) {
     service.on_grpc_call(method, code);

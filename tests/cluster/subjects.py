@@ -27,6 +27,7 @@ SUBJECTS = {
                     "logins_http kafka_queue_tools queue_*",
     "src/api/kafka": "kafka* queue_* logins_kafka late_requests committed_reads rights topic_rules comparison",
     "src/api/problems": "doctor hosts rights alerts start_files kafka_queue_tools aging",
+    "src/api/registry": "schema* rights",
     "src/api/syslog": "syslog* senders",
     "src/backup": BACKUPS,
     "src/bucket": "backup_bucket backup_role release route_choice start_files",

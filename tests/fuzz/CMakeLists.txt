@@ -23,6 +23,7 @@ bellwether_fuzz(segments SOURCES segments_fuzz.cpp DEPENDS memory_folder storage
 bellwether_fuzz(identity SOURCES identity_fuzz.cpp DEPENDS storage nlohmann_json::nlohmann_json)
 bellwether_fuzz(syslog SOURCES syslog_fuzz.cpp DEPENDS syslog)
 bellwether_fuzz(dns SOURCES dns_fuzz.cpp DEPENDS dns)
+bellwether_fuzz(registry SOURCES registry_fuzz.cpp DEPENDS registry nlohmann_json::nlohmann_json)
 bellwether_fuzz(http SOURCES http_fuzz.cpp DEPENDS http)
 bellwether_fuzz(http2 SOURCES http2_fuzz.cpp DEPENDS grpc)
 bellwether_fuzz(kafka SOURCES kafka_fuzz.cpp DEPENDS kafka)

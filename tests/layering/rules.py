@@ -51,6 +51,7 @@ FRONT_ENDS = {
     "api/problems": {"base", "metrics", "protocol", "state", "settings", "service", "api/catalog", "api/consul"},
     "api/grpc": {"base", "transport", "tracing"},
     "api/etcd": {"base", "access", "protocol", "state", "transport", "settings", "service", "api/http", "api/grpc"},
+    "api/registry": {"base", "access", "protocol", "state", "transport", "schema", "service", "api/http"},
     "api/syslog": {"base", "access", "protocol", "transport", "service"},
     "api/kafka": {"base", "access", "protocol", "state", "records", "transport", "service"},
 }
@@ -80,7 +81,7 @@ STORAGE_RANKS = {"files": -3, "format": -2, "archive": -1, "cleaner": 1}
 # Where a file sees more than its layer may: the codec's writer of JSON and its check of UTF-8, the check that keeps simulated
 # clusters apart, files in memory, and the saved login.
 EXTRA = {("src/api/consul/*", "protocol/json_writer.hpp"), ("src/api/http/*", "protocol/json_writer.hpp"),
-         ("src/api/problems/*", "protocol/json_writer.hpp"),
+         ("src/api/problems/*", "protocol/json_writer.hpp"), ("src/api/registry/*", "protocol/json_writer.hpp"),
          ("src/tracing/otlp.cpp", "protocol/json_writer.hpp"), ("src/api/consul/key_line.cpp", "protocol/json_text.hpp"),
          ("src/settings/config_file.cpp", "protocol/json_text.hpp"), ("tools/simulate/*", "node/links/hello_check.hpp"),
          ("tools/simulate/world/*", "memory_folder.hpp"), ("tools/micro_bench/log_cases.cpp", "memory_folder.hpp"),
@@ -97,7 +98,7 @@ BANNED_IN_CORE = re.compile(
 ASIO_LAYERS = {"transport", "tracing", "bucket", "client", "library", "producer", "ctl", "login", "node", "agent", "tools",
                *FRONT_ENDS} - {"api/dashboard"}
 JSON_LAYERS = {"codec", "storage", "backup", "node", "client", "library", "ctl", "api/http", "api/consul", "tools",
-               "json_input", "bucket", "login", "agent", "schema"}
+               "json_input", "bucket", "login", "agent", "schema", "api/registry"}
 NEVER_IN_HEADER = re.compile(r"nlohmann/json\.hpp$")
 # The codec's own headers may hold the heavy one, since no other layer may include them.
 CODEC_PRIVATE = "protocol/json*"

@@ -14,6 +14,10 @@
 #include "api/http/response.hpp"
 #include "base/lifetime.hpp"
 
+namespace bellwether::transport {
+class Admission;
+}
+
 namespace bellwether::http {
 
 class FrontEnd {
@@ -35,6 +39,9 @@ class FrontEnd {
   virtual access::Right right_for(std::string_view path) const = 0;
   // A longer body is refused by the head of its request, before any of it is kept.
   virtual std::size_t body_bytes_max(std::string_view) const { return limits::body_bytes_max; }
+  // Returns what large bodies wait for, or null if they share the memory of key writes. A front end whose calls can wait
+  // for seconds has its own admission, so that they hold up no put (docs/internals/backpressure.md).
+  virtual transport::Admission* admission_for(std::string_view /*path*/) { return nullptr; }
   // Puts a refusal into the words that the clients of this front end understand. Its status is 401 if the call lacks a
   // valid token, and 503 if its token cannot be verified at the moment.
   virtual void reword(const Request& request, Refusal& refusal) const = 0;

@@ -30,6 +30,9 @@ class FrontEnds : public FrontEnd {
   std::size_t body_bytes_max(std::string_view path) const override {
     return (*find(path))->body_bytes_max(path);
   }
+  transport::Admission* admission_for(std::string_view path) override {
+    return (*find(path))->admission_for(path);
+  }
   void reword(const Request& request, Refusal& refusal) const override {
     (*find(target_of(request).path))->reword(request, refusal);
   }

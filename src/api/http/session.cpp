@@ -53,7 +53,7 @@ std::size_t decompressed_estimate(const Request& request, std::size_t body_bytes
 }
 
 // Returns the expected size of a large write, or 0 for a request that needs no admission (KA14).
-std::size_t bytes_to_admit(const Request& head, bool is_for_keys) {
+std::size_t bytes_to_admit(const Request& head, bool is_of_front_end, bool has_own_admission) {
   constexpr std::size_t admitted_from_bytes = 16 * bellwether::limits::kib;
   // A chunked body does not announce its length.
   std::size_t bytes = bellwether::limits::mib;
@@ -61,8 +61,9 @@ std::size_t bytes_to_admit(const Request& head, bool is_for_keys) {
   std::from_chars(length.data(), length.data() + length.size(), bytes);
   bytes = decompressed_estimate(head, bytes);
   if (bytes < admitted_from_bytes) return 0;
+  if (has_own_admission) return bytes;
   // Renewals may come in chunks, and must not wait behind large values.
-  if (is_for_keys) return length.empty() ? 0 : bytes;
+  if (is_of_front_end) return length.empty() ? 0 : bytes;
   const auto resolved = resolve(head);
   const auto* route = std::get_if<const Route*>(&resolved);
   const bool appends = route != nullptr && (*route)->right == access::Right::append;
@@ -177,14 +178,16 @@ asio::awaitable<RequestParser::Next> Session::receive() {
       if (permission_.has_unverified()) refusal = co_await verify_jwt(*head);
       if (refusal) co_return *std::move(refusal);
       const auto path = target_of(*head).path;
-      const bool is_for_keys = front_end_ && front_end_->has(path);
-      if (is_for_keys) parser_.limit_body(front_end_->body_bytes_max(path));
+      const bool is_of_front_end = front_end_ && front_end_->has(path);
+      if (is_of_front_end) parser_.limit_body(front_end_->body_bytes_max(path));
       if (path == login_path) parser_.limit_body(limits::json_body_bytes_max);
       if (parser_.is_refused()) continue;
-      if (const std::size_t bytes = bytes_to_admit(*head, is_for_keys); bytes > 0) {
+      transport::Admission* const own = is_of_front_end ? front_end_->admission_for(path) : nullptr;
+      if (const std::size_t bytes = bytes_to_admit(*head, is_of_front_end, own != nullptr); bytes > 0) {
         const auto share =
-            is_for_keys ? transport::MemoryShare::key_writes : transport::MemoryShare::http_appends;
-        share_.emplace(memory_.admission(share, socket_.get_executor()), [this] { wakeup_.notify(); });
+            is_of_front_end ? transport::MemoryShare::key_writes : transport::MemoryShare::http_appends;
+        share_.emplace(own != nullptr ? *own : memory_.admission(share, socket_.get_executor()),
+                       [this] { wakeup_.notify(); });
         share_->request(bytes);
         co_await wait_for_admission();
       }

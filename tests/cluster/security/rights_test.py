@@ -22,6 +22,7 @@ from harness.cluster import Node
 from harness.waiting import until
 from rights_cases import PUT, TAKE_JOB, Cases, Etcd, Http, as_json, as_protobuf
 from rights_kafka_cases import REFUSALS, KafkaCases, errors_in
+from rights_registry_cases import registry_case
 from small_kafka import Connection
 from small_kafka_admin import ALTER_CONFIGS, log_in, logged_in
 from small_kafka_groups import FIND_COORDINATOR, places
@@ -49,7 +50,7 @@ READ, APPEND = ({f"{right}={logs}" for logs in ("messages", "TOPIC", "ANY")} for
 MANAGE = {"manage=TOPIC", "manage=ANY"}
 PLAIN = ("services", "backup", "operate")
 TOKENS: dict[str, set[str]] = {
-    "": set(), **{right: {right} for right in PLAIN}, "operate": MANAGE | {"operate"},
+    "": set(), **{right: {right} for right in PLAIN}, "operate": MANAGE | {"manage", "operate"},
     "manage=app": MANAGE, "read-topic=app append-topic=app manage-topic=app": {"read=ANY", "append=ANY", "manage=ANY"},
     "get=app/": GET_KEY, "put=app/": PUT_KEY, "get": GET_KEY | {"get"}, "put": PUT_KEY | {"get"},
     "append get=app/": GET_KEY | APPEND,
@@ -59,7 +60,7 @@ TOKENS: dict[str, set[str]] = {
     "read=mess append=messages": (READ | APPEND) - {"read=TOPIC", "append=TOPIC"},
     "read append=app": READ | {"read", "append=TOPIC", "append=ANY"},
     "host=app": {"host=HOST"}, "host=apq": set(),
-    "all": PUT_KEY | READ | APPEND | MANAGE | {"get", "read", "host=HOST", *PLAIN},
+    "all": PUT_KEY | READ | APPEND | MANAGE | {"get", "read", "manage", "host=HOST", *PLAIN},
 }
 
 
@@ -136,6 +137,7 @@ class PermissionTable(ClusterTest):
         if status == request.status:
             return not is_cancelled_watch
         wanted, words = {"HTTP": (403 if token else 401, b'"refused"'), "Consul": (403, b"Permission denied"),
+                         "Registry": (403, b":40301,") if token else (401, b":40101,"),
                          "etcd": (403, b"permission denied") if token else (400, b"user name is empty")}[protocol]
         self.assertTrue(status == wanted and (words in body or request.method == "HEAD"), (status, body))
         return False
@@ -209,6 +211,8 @@ class PermissionTable(ClusterTest):
             return [("syslog", self.by_syslog)]
         if protocol == "packets":
             return [("packet", partial(self.by_packet, self.cases.packet(name)))]
+        if protocol == "Registry":
+            return [("HTTP", partial(self.by_http, protocol, registry_case(name, self.call)))]
         if " /" in name:
             return [("HTTP", partial(self.by_http, protocol, request))
                     for case in self.cases.http(name) for request in at_both_paths(case)]

@@ -179,6 +179,7 @@ class Cases:
                             ending("", {"Node": "rds", "Address": "192.0.2.7"})),
             "PUT /v1/hosts/": [ANNOUNCE_HOST, Http(method, ANNOUNCE_HOST.target, before=(ANNOUNCE_HOST,))],
             "DELETE /v1/hosts/": [Http(method, ANNOUNCE_HOST.target, before=(ANNOUNCE_HOST,))],
+            "POST /v1/decode": ending("", {"values": [b64(b"plain")]}),
             "POST /v1/dns": ending("", dns_cases.query("web.service.consul", dns_cases.A)),
             "PUT /v1/agent/check/register": ending("", {"Name": "other", "ServiceID": "job", "TTL": "1h"}),
             **{f"PUT /v1/agent/check/{verb}/": [Http(way, path + "runs") for way in ("PUT", "GET")]

@@ -16,7 +16,8 @@ namespace {
 using nlohmann::json;
 
 TEST(OpenApi, DescribesEveryCallAndNoOther) {
-  std::map<std::string, std::set<std::string>> taken;
+  // The schema registry's front end serves this call, so the table of routes lacks it.
+  std::map<std::string, std::set<std::string>> taken{{"/v1/decode", {"post"}}};
   for (const Route& route : routes()) {
     auto& methods = taken[std::string(route.path)];
     if (route.method == Method::get) methods.insert("get");

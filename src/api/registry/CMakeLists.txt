@@ -1,0 +1,7 @@
+# The schema registry: Confluent's API, and POST /v1/decode.
+bellwether_layer(registry
+  SOURCES candidate.cpp comparer.cpp decode_task.cpp deletion_rules.cpp edit.cpp fingerprint.cpp front_end.cpp handlers.cpp
+          imports.cpp parsed_schemas.cpp permissions.cpp queries.cpp records.cpp registration_rules.cpp requests.cpp
+          responses.cpp routes.cpp runner.cpp schema_tasks.cpp setting_rules.cpp view.cpp
+  DEPENDS schema http service state codec protocol transport access base
+  LIBRARIES nlohmann_json::nlohmann_json OpenSSL::Crypto)

@@ -1,0 +1,41 @@
+// api/registry/comparer.hpp: compares a new schema with earlier versions, one for each job (SR8, SR13). It remembers
+// which versions have passed, so a retry after a conflict compares only those that are new.
+// Threads: the registry's job.
+#pragma once
+
+#include <span>
+#include <string>
+#include <vector>
+
+#include "api/registry/candidate.hpp"
+#include "api/registry/parsed_schemas.hpp"
+#include "api/registry/records.hpp"
+#include "api/registry/rejection.hpp"
+#include "api/registry/view.hpp"
+
+namespace bellwether::registry {
+
+// Returns the live versions that the level checks, the newest first.
+std::vector<Version> versions_to_compare(std::span<const Version> versions, Level level);
+
+class Comparer {
+ public:
+  struct Progress {
+    bool is_done = true;
+    // These are the reasons of the first version that has failed. Each names that version.
+    std::vector<std::string> incompatibilities = {};
+  };
+
+  // Compares the candidate with the first of the versions that has not passed yet. The candidate must be parsed unless
+  // the list is empty. Returns an error if the comparison exceeds a limit.
+  Checked<Progress> compare_next(const View& view, ParsedSchemas& schemas, const Candidate& candidate,
+                                 Level level, std::span<const Version> versions);
+
+ private:
+  Fingerprint fingerprint_;
+  Level level_ = Level::none;
+  // These are the sorted revisions that created the versions.
+  std::vector<Revision> passed_;
+};
+
+}  // namespace bellwether::registry

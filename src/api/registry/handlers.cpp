@@ -1,0 +1,77 @@
+#include "api/registry/handlers.hpp"
+
+#include <utility>
+
+#include "api/registry/deletion_rules.hpp"
+#include "api/registry/permissions.hpp"
+#include "api/registry/responses.hpp"
+#include "api/registry/setting_rules.hpp"
+
+namespace bellwether::registry {
+namespace {
+
+Task task_of(Call call, Checked<Step> (*decide)(const View&, const Call&)) {
+  return [asked = std::move(call), decide](const Job& job) { return decide(job.view, asked); };
+}
+
+// kafkajs sets a new subject's level after registering, so a producer may ask for the level that applies (SR14).
+Checked<Step> change_config(const View& view, const Call& call) {
+  const auto change = read_config_request(call.body.text());
+  if (!change) return tl::unexpected(change.error());
+  const auto allowed = check_permission(call.grant, Action::manage, call.subject);
+  if (allowed) return set_config(view, call.subject, *change, call.store_bytes_max);
+  if (!applies_already(view, call.subject, *change)) return tl::unexpected(allowed.error());
+  return Step{.response = json_of_config(*change, "compatibility")};
+}
+
+Checked<Step> change_mode(const View& view, const Call& call) {
+  const auto mode = read_mode_request(call.body.text());
+  if (!mode) return tl::unexpected(mode.error());
+  return set_mode(view, call.subject, *mode, call.parameters.force, call.store_bytes_max);
+}
+
+}  // namespace
+
+Task version_deletion_task(Call call) {
+  return task_of(std::move(call), [](const View& view, const Call& asked) {
+    return delete_version(view, asked.subject, asked.version, asked.parameters.permanent);
+  });
+}
+
+Task subject_deletion_task(Call call) {
+  if (call.parameters.permanent) return subject_removal(std::move(call.subject));
+  return task_of(std::move(call), [](const View& view, const Call& asked) {
+    return soft_delete_subject(view, asked.subject);
+  });
+}
+
+Task unused_ids_task(Call call) {
+  if (call.parameters.unused) return removal_of_unused_ids();
+  return [](const Job&) -> Checked<Step> {
+    return reject(Code::bad_request, "this call needs unused=true, and frees the ids that no version has");
+  };
+}
+
+Checked<std::string> query_config(const Query& query) {
+  return show_config(query.view, query.call.subject, query.call.parameters.default_to_global);
+}
+
+Task config_change_task(Call call) { return task_of(std::move(call), change_config); }
+
+Task config_deletion_task(Call call) {
+  return task_of(std::move(call),
+                 [](const View& view, const Call& asked) { return delete_config(view, asked.subject); });
+}
+
+Checked<std::string> query_mode(const Query& query) {
+  return show_mode(query.view, query.call.subject, query.call.parameters.default_to_global);
+}
+
+Task mode_change_task(Call call) { return task_of(std::move(call), change_mode); }
+
+Task mode_deletion_task(Call call) {
+  return task_of(std::move(call),
+                 [](const View& view, const Call& asked) { return delete_mode(view, asked.subject); });
+}
+
+}  // namespace bellwether::registry

@@ -1,0 +1,129 @@
+#include "api/registry/schema_tasks.hpp"
+
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "api/registry/candidate.hpp"
+#include "api/registry/comparer.hpp"
+#include "api/registry/permissions.hpp"
+#include "api/registry/registration_rules.hpp"
+#include "api/registry/responses.hpp"
+#include "base/base64.hpp"
+#include "base/join.hpp"
+
+namespace bellwether::registry {
+namespace {
+
+// Each step decides anew from its view. It gets the parsed schemas from the cache, and skips the comparisons that have passed.
+class SchemaTask {
+ public:
+  using Decide = Checked<Step> (SchemaTask::*)(const Job&, const Candidate&);
+
+  SchemaTask(Call call, Decide decide) : call_(std::move(call)), decide_(decide) {}
+
+  Checked<Step> operator()(const Job& job) {
+    if (!request_) {
+      auto read = read_schema_request(call_.body.text());
+      if (!read) return tl::unexpected(read.error());
+      request_ = *std::move(read);
+    }
+    // Old messages name their Protobuf types by position, so the config must not reorder an imported schema.
+    const bool by_config = !request_->id && job.view.config(call_.subject).normalize.value_or(false);
+    const bool normalize = call_.parameters.normalize || by_config;
+    const auto candidate = candidate_of(job.view, job.schemas, *request_, normalize);
+    if (!candidate) return tl::unexpected(candidate.error());
+    return (this->*decide_)(job, *candidate);
+  }
+
+  Checked<Step> add_version(const Job& job, const Candidate& candidate) {
+    if (request_->id || request_->version) {
+      if (auto allowed = check_permission(call_.grant, Action::operate); !allowed)
+        return tl::unexpected(allowed.error());
+    }
+    auto registration =
+        decide_registration(job.view, call_.subject, *request_, candidate, call_.store_bytes_max);
+    if (!registration) return tl::unexpected(registration.error());
+    const Level level = *job.view.config(call_.subject).level;
+    const auto progress =
+        comparer_.compare_next(job.view, job.schemas, candidate, level, registration->must_fit);
+    if (!progress) return tl::unexpected(progress.error());
+    if (!progress->is_done) return Step();
+    if (!progress->incompatibilities.empty()) {
+      return reject(Code::incompatible, "the schema is incompatible with the subject " +
+                                            in_quotes(call_.subject) + " at the level " +
+                                            std::string(name_of(level)) + ": " +
+                                            join(progress->incompatibilities, "; "));
+    }
+    const Version& version = registration->version;
+    return Step{.edit = std::move(registration->edit),
+                .audit = "registered " + describe_version(call_.subject, version.number) + " with the id " +
+                         std::to_string(version.id),
+                .response = json_of_registered(job.view, version, candidate)};
+  }
+
+  Checked<Step> look_up(const Job& job, const Candidate& candidate) {
+    std::vector<Version> versions = job.view.versions(call_.subject);
+    if (!call_.parameters.deleted) std::erase_if(versions, [](const Version& one) { return one.is_deleted; });
+    if (versions.empty()) return no_such_subject(call_.subject);
+    if (const auto version = find_version_with(job.view, versions, candidate.fingerprint))
+      return Step{.response = json_of_registered(job.view, *version, candidate)};
+    if (!candidate.parsed) return tl::unexpected(check_valid(candidate).error());
+    return reject(Code::no_schema, "the schema was not found in the subject " + in_quotes(call_.subject));
+  }
+
+  Checked<Step> check_subject_versions(const Job& job, const Candidate& candidate) {
+    const Level level = *job.view.config(call_.subject).level;
+    return check(job, candidate, versions_to_compare(job.view.versions(call_.subject), level));
+  }
+
+  // A new subject has no latest version, and accepts any schema.
+  Checked<Step> check_one_version(const Job& job, const Candidate& candidate) {
+    if (call_.version == latest_version)
+      return check(job, candidate, versions_to_compare(job.view.versions(call_.subject), Level::backward));
+    const auto version = job.view.version(call_.subject, call_.version);
+    if (!version || version->is_deleted) return no_such_version(call_.subject, call_.version);
+    return check(job, candidate, {*version});
+  }
+
+ private:
+  Checked<Step> check(const Job& job, const Candidate& candidate, const std::vector<Version>& versions) {
+    if (auto valid = check_valid(candidate); !valid) return tl::unexpected(valid.error());
+    const Level level = *job.view.config(call_.subject).level;
+    const auto progress = comparer_.compare_next(job.view, job.schemas, candidate, level, versions);
+    if (!progress) return tl::unexpected(progress.error());
+    if (!progress->is_done) return Step();
+    const std::vector<std::string>& messages = progress->incompatibilities;
+    std::string response = messages.empty() ? R"({"is_compatible":true)" : R"({"is_compatible":false)";
+    if (call_.parameters.verbose) response += R"(,"messages":[)" + join(messages, ",", json_of_string) + "]";
+    return Step{.response = response + "}"};
+  }
+
+  // An id keeps the text that it was first registered with.
+  std::string json_of_registered(const View& view, const Version& version, const Candidate& candidate) const {
+    SchemaText shown = view.schema(version.id).value_or(candidate.schema);
+    // Python's client caches this response for its deserializers, which expect the form that its serializers send.
+    const bool is_wanted = shown.format == schema::Format::protobuf && candidate.parsed &&
+                           (call_.parameters.serialized || from_base64(request_->text));
+    const auto serialized = is_wanted ? candidate.parsed->serialized() : std::nullopt;
+    if (serialized) shown.text = *serialized;
+    return json_of_version(call_.subject, version, shown);
+  }
+
+  Call call_;
+  Decide decide_;
+  std::optional<SchemaRequest> request_;
+  Comparer comparer_;
+};
+
+}  // namespace
+
+Task registration_task(Call call) { return SchemaTask(std::move(call), &SchemaTask::add_version); }
+Task lookup_task(Call call) { return SchemaTask(std::move(call), &SchemaTask::look_up); }
+Task subject_check_task(Call call) {
+  return SchemaTask(std::move(call), &SchemaTask::check_subject_versions);
+}
+Task version_check_task(Call call) { return SchemaTask(std::move(call), &SchemaTask::check_one_version); }
+
+}  // namespace bellwether::registry
