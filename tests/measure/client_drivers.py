@@ -45,12 +45,12 @@ def go_program(name: str) -> pathlib.Path:
 
 
 def installed(package: str, *installer: str) -> pathlib.Path:
-    """Returns the folder with the package. The first call downloads it."""
+    """Returns the folder with the package, or with several that are joined by `+`. The first call downloads it."""
     folder = apache_kafka.CACHE / package
     if not folder.exists():
         folder.parent.mkdir(parents=True, exist_ok=True)
         with tempfile.TemporaryDirectory(dir=folder.parent) as work:
-            download_or_skip(package, [*installer, f"{work}/package", package])
+            download_or_skip(package, [*installer, f"{work}/package", *package.split("+")])
             # The folder appears whole or not at all. The rename fails if another test has been faster.
             with contextlib.suppress(OSError):
                 pathlib.Path(work, "package").rename(folder)
