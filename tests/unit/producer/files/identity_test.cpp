@@ -1,5 +1,5 @@
-// The verdicts on unknown files. The first tests are the rows of the second table under "Rotation" in
-// docs/shippers.md.
+// The verdicts on unknown files. The first tests are the rows of the table under "Rotation or another log" in
+// docs/internals/producer.md.
 #include "producer/files/identity.hpp"
 
 #include <gtest/gtest.h>

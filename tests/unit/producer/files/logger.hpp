@@ -119,7 +119,7 @@ class Logger {
     if (std::exchange(is_inside_line_, false)) files().append(generations.back().path, "\n");
   }
 
-  // ---- These begin a piece of work, unless the shipper could not tell it from another one (docs/shippers.md).
+  // ---- These begin a piece of work, unless the shipper could not tell it from another one (docs/internals/producer.md).
 
   void rotate() {
     if (is_busy() || !is_open_ || (is_edit_unseen() && style != Style::daily)) return;
