@@ -80,6 +80,7 @@ SUBJECTS = {
     "tests/cluster/support/applications": "beliefs",
     "tests/cluster/support/applications/host": "agent_hosts",
     "tests/cluster/support/etcd_clients": "etcd_clients",
+    "tests/cluster/support/serializers": "registry_*",
     "tests/cluster/support/vm": "deployments",
     "tests/library": "library beliefs logins_programs",
     "tests/releases": "release",

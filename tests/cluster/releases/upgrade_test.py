@@ -12,6 +12,8 @@ from harness.curl import curl
 from harness.waiting import until
 from load import Load
 from logs_restored_test import call
+from registry_calls import Registry, schema_request
+from registry_clients import run_application
 from small_collector import Collector
 from small_kafka_groups import CONSUMER_HEARTBEAT, FIND_COORDINATOR, Consumer, Member
 from small_kafka_transactions import Transactor
@@ -153,6 +155,36 @@ class Upgrade(ClusterTest):
             self.assertEqual(b"1", curl(node, "/v1/kv/a?raw").body)
             for topic, texts in (("messages", self.texts), ("orders", ["plain", "committed"])):
                 self.assertEqual(texts, [line["message"] for line in call(node, "GET", f"topics/{topic}/messages")])
+
+    def test_an_upgraded_member_is_a_schema_registry_and_older_ones_keep_its_schemas(self) -> None:
+        new = self.cluster.programs
+        self.cluster.programs = OLD_PROGRAMS
+        first, *older = self.cluster.start(3)
+        has_store = self.put(first).status == 200
+        self.cluster.programs = new
+
+        def upgrade(node: Node) -> None:
+            node.stop()
+            node.start()
+            self.cluster.wait_until_whole(3)
+        upgrade(first)
+        registry, schemas = Registry.at(first), []
+        for leader in (older[0], first):
+            self.move_leader(leader)
+            if has_store:
+                registry.register(f"{leader.name}-value", {"type": "fixed", "name": leader.name, "size": 1})
+                run_application(first)
+                schemas = registry.get("/schemas")
+            else:
+                refused = registry.send("POST", "/subjects/early-value/versions", schema_request('"int"'))
+                self.assertIn("older release", refused.json()["message"])
+        for node in older:
+            upgrade(node)
+            self.move_leader(node)
+        until(lambda: self.put(first).status == 200, "the store is there once all members are new")
+        for node in older:
+            self.assertEqual(schemas, Registry.at(node).get("/schemas"))
+        run_application(older[-1])
 
     def test_an_older_leader_serves_traced_requests(self) -> None:
         collector = Collector()

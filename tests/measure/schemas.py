@@ -1,0 +1,195 @@
+#!/usr/bin/env python3
+"""What the schema registry costs, as ratios within one run. The cases of each ratio take turns, round after round.
+
+reads     the rate of reads by id, against stale reads of a key with the same text
+puts      the 99th percentile of a put on three nodes, while one client registers schemas at the limits or has hostile
+          values decoded, against that on the idle cluster
+subjects  the time of a registration with ten times as many subjects"""
+import argparse
+import base64
+import collections
+import concurrent.futures
+import contextlib
+import http.client
+import itertools
+import json
+import multiprocessing
+import socket
+import statistics
+import time
+from collections.abc import Callable, Iterator
+from typing import Any
+
+import rig
+from harness.cluster import Cluster, Node
+from hostile_values import hostile_values
+from registry_calls import Registry, record, schema_request
+
+TEXT_BYTES_MAX = 1 << 20
+# Each registration replaces this by a number, which makes the schema a new one.
+MARK = "xxxxxxxx"
+CONNECTIONS, WINDOW = 4, 32
+
+
+def typical_schema(name: str) -> dict[str, Any]:
+    return record(name, *({"name": f"field{number}", "type": ["null", "string"], "default": None} for number in range(15)))
+
+
+@contextlib.contextmanager
+def started(options: argparse.Namespace, size: int) -> Iterator[Node]:
+    """Yields the leader of a new cluster."""
+    with contextlib.closing(Cluster(options.bin, [*rig.PATIENT, "--store-bytes", str(2 << 30)])) as cluster:
+        cluster.start(size)
+        cluster.wait_until_whole(size)
+        yield cluster.wait_until_serving()
+
+
+def tell_ratio(what: str, measured: list[float], base: list[float], unit: str) -> None:
+    ratios = [one / other for one, other in zip(measured, base)]
+    print(f"{what}: {statistics.median(measured):,.2f} against {statistics.median(base):,.2f} {unit}; "
+          f"ratio {statistics.median(ratios):.2f} ({min(ratios):.2f} to {max(ratios):.2f})", flush=True)
+
+
+def read_rate(node: Node, path: str, seconds: float) -> float:
+    """The requests are pipelined, since Python would otherwise be slower than the node."""
+    request = f"GET {path} HTTP/1.1\r\nHost: x\r\n\r\n".encode()
+    with contextlib.ExitStack() as stack:
+        clients = [stack.enter_context(socket.create_connection(("127.0.0.1", node.port))) for _ in range(CONNECTIONS)]
+        clients[0].sendall(request)
+        # All responses have the length of the first one, which arrives in one piece on loopback.
+        window_bytes = WINDOW * len(clients[0].recv(1 << 16))
+        count, began = 0, time.monotonic()
+        for client in clients:
+            client.sendall(request * WINDOW)
+        for client in itertools.cycle(clients):
+            if client.recv(window_bytes, socket.MSG_WAITALL).count(b"HTTP/1.1 200 ") != WINDOW:
+                raise AssertionError(f"a read of {path} has failed")
+            count += WINDOW
+            if time.monotonic() - began > seconds:
+                break
+            client.sendall(request * WINDOW)
+        return count / (time.monotonic() - began)
+
+
+def measure_reads(options: argparse.Namespace) -> None:
+    with started(options, 1) as node:
+        registry = Registry.at(node)
+        by_id = f"/schemas/ids/{registry.register('orders-value', typical_schema('Order'))}"
+        registry.call("PUT", "/v1/kv/order", registry.get(by_id)["schema"].encode())
+        rates = [[read_rate(node, path, options.seconds / 2) for path in (by_id, "/v1/kv/order?stale")]
+                 for _ in range(options.rounds)]
+    tell_ratio("reads by id and stale reads of a key", *map(list, zip(*rates)), "a second")
+
+
+def largest(make: Callable[[int], str]) -> str:
+    """Returns the text with the most fields that is within the limit."""
+    low, high = 1, 1 << 16
+    while high - low > 1:
+        middle = (low + high) // 2
+        low, high = (middle, high) if len(make(middle)) <= TEXT_BYTES_MAX else (low, middle)
+    return make(low)
+
+
+def schemas_at_the_limits() -> dict[str, str]:
+    """Each has 1 MiB of small fields, and is compatible with its copies, so that every comparison runs to the end."""
+    def avro(count: int) -> str:
+        fields = [{"name": f"f{number}", "type": "int"} for number in range(count)]
+        return json.dumps(record("Large", *fields, doc=MARK), separators=(",", ":"))
+
+    def json_schema(count: int) -> str:
+        properties = {f"f{number}": {"type": "integer"} for number in range(count)}
+        return json.dumps({"title": MARK, "type": "object", "properties": properties}, separators=(",", ":"))
+
+    def protobuf(count: int) -> str:
+        fields = "".join(f"int32 f{number}={number};" for number in range(1, count // 1000 + 2))
+        messages = "".join(f"message M{number}{{{fields}}}" for number in range(1999))
+        return f'syntax="proto3";option java_package="p{MARK}";{messages}'
+    return {"AVRO": largest(avro), "PROTOBUF": largest(protobuf), "JSON": largest(json_schema)}
+
+
+def post_for(seconds: float, address: str, path: str, bodies: list[bytes]) -> int:
+    """Sends the bodies in turn, and returns the number of requests."""
+    registry, end = Registry(f"http://{address}"), time.monotonic() + seconds
+    for count, body in enumerate(itertools.cycle(bodies), 1):
+        response = registry.send("POST", path, body.replace(MARK.encode(), b"%08d" % count, 1))
+        if response.status != 200:
+            raise AssertionError(f"{path} got {response.status}: {response.body[:300]!r}")
+        if time.monotonic() > end:
+            break
+    return count
+
+
+class Puts(rig.Appends):
+    def __init__(self, leader: Node, rate: float) -> None:
+        super().__init__(leader, rate, 100)
+        self.http = http.client.HTTPConnection(leader.address)
+        self.numbers = itertools.count()
+
+    def one(self) -> int:
+        # A put of the same value would change nothing.
+        number = next(self.numbers)
+        self.http.request("PUT", "/v1/kv/probe", f"{number}{self.message}".encode())
+        if self.http.getresponse().read().strip() != b"true":
+            raise AssertionError("a put has failed")
+        return number
+
+
+def measure_puts(options: argparse.Namespace) -> None:
+    # The load has a process of its own, so that the puts never wait for Python's lock.
+    spawning = multiprocessing.get_context("spawn")
+    with started(options, 3) as leader, concurrent.futures.ProcessPoolExecutor(1, spawning) as process:
+        registry, puts = Registry.at(leader), Puts(leader, options.rate)
+        loads = {f"registrations of {kind}": ("/subjects/large-value/versions", [schema_request(text, kind)])
+                 for kind, text in schemas_at_the_limits().items()}
+        loads["hostile decodes"] = ("/v1/decode", [{"values": [base64.b64encode(value).decode()] * 3}
+                                                   for value in hostile_values(registry).values()])
+        process.submit(int).result()
+        p99s, requests = collections.defaultdict(list), collections.Counter()
+        for _ in range(options.rounds):
+            p99s["idle"].append(rig.p99(puts.during(options.seconds)))
+            for name, (path, bodies) in loads.items():
+                load = process.submit(post_for, options.seconds, leader.address, path,
+                                      [json.dumps(body).encode() for body in bodies])
+                p99s[name].append(rig.p99(puts.beside(load.result)))
+                requests[name] += load.result()
+                if "large-value" in registry.get("/subjects"):
+                    registry.call("DELETE", "/subjects/large-value")
+                    registry.call("DELETE", "/subjects/large-value?permanent=true")
+    for name, count in requests.items():
+        tell_ratio(f"p99 of a put beside {count} {name}", p99s[name], p99s["idle"], "ms")
+
+
+def register_ms(registry: Registry, name: str) -> float:
+    began = time.monotonic()
+    registry.register(f"{name}-value", typical_schema(name))
+    return 1000 * (time.monotonic() - began)
+
+
+def measure_subjects(options: argparse.Namespace) -> None:
+    with started(options, 1) as few, started(options, 1) as many, concurrent.futures.ThreadPoolExecutor(4) as clients:
+        registries = Registry.at(many), Registry.at(few)
+        for registry, count in zip(registries, (10 * options.subjects, options.subjects)):
+            list(clients.map(register_ms, itertools.repeat(registry), (f"Old{number}" for number in range(count))))
+        medians = []
+        for turn in range(options.rounds):
+            took = [[register_ms(registry, f"New{turn}_{number}") for registry in registries] for number in range(20)]
+            medians.append([statistics.median(column) for column in zip(*took)])
+    tell_ratio(f"a registration with {10 * options.subjects:,} and with {options.subjects:,} subjects",
+               *map(list, zip(*medians)), "ms")
+
+
+def main() -> None:
+    parts = {"reads": measure_reads, "puts": measure_puts, "subjects": measure_subjects}
+    parser = rig.parser_of(__doc__)
+    parser.add_argument("--only", choices=parts, help="one of the measurements")
+    parser.add_argument("--rounds", type=int, default=5, help="of each measurement; the median is printed")
+    parser.add_argument("--seconds", type=float, default=3, help="of each load in a round")
+    parser.add_argument("--rate", type=float, default=200, help="puts in a second")
+    parser.add_argument("--subjects", type=int, default=1000, help="of the smaller registry")
+    options = parser.parse_args()
+    for name in [options.only] if options.only else parts:
+        parts[name](options)
+
+
+if __name__ == "__main__":
+    main()
