@@ -25,6 +25,7 @@ import s3_server
 from case import programs, with_apache_kafka
 from client_drivers import confluent_kafka_path
 from harness import processes
+from registry_clients import serializers_path
 
 TOP = pathlib.Path(__file__).resolve().parents[3]
 QUICK_START = "docs/quick-start.md"
@@ -167,12 +168,18 @@ class Manual(unittest.TestCase):
     def test_transactions(self) -> None:
         self.check_page("transactions")
 
+    def give_python(self, packages: pathlib.Path) -> None:
+        self.path = f"{self.folder}/python:{self.path}"
+        self.write("python/python3", f'#!/bin/sh\nPYTHONPATH="{packages}" exec "{sys.executable}" "$@"\n').chmod(0o755)
+
     def test_queues(self) -> None:
         (self.folder / "examples").symlink_to(TOP / "examples")
-        self.path = f"{self.folder}/python:{self.path}"
-        self.write("python/python3",
-                   f'#!/bin/sh\nPYTHONPATH="{confluent_kafka_path()}" exec "{sys.executable}" "$@"\n').chmod(0o755)
+        self.give_python(confluent_kafka_path())
         self.check_page("queues")
+
+    def test_schemas(self) -> None:
+        self.give_python(serializers_path())
+        self.check_page("schemas")
 
     def test_dashboard(self) -> None:
         self.check_page("dashboard")
