@@ -2,6 +2,9 @@
 add_library(ctl_decisions STATIC jobs/plan.cpp jobs/record.cpp cluster/member_choice.cpp cluster/diagnosis.cpp
   access/connection_drain.cpp access/jwt_view.cpp)
 target_link_libraries(ctl_decisions PUBLIC settings nlohmann_json::nlohmann_json)
+add_library(ctl_schemas STATIC schemas/decoded_fields.cpp schemas/import_mode.cpp schemas/registry_api.cpp schemas/registry_contents.cpp
+  schemas/schema_copy.cpp schemas/value_decoder.cpp)
+target_link_libraries(ctl_schemas PUBLIC transport nlohmann_json::nlohmann_json)
 # bellwether-bench uses a saved login, too.
 add_library(ctl_login STATIC defaults.cpp access/login_relay.cpp access/login_renewal.cpp access/private_file.cpp access/saved_login.cpp)
 target_link_libraries(ctl_login PRIVATE ctl_decisions storage transport PUBLIC settings)
@@ -22,13 +25,15 @@ add_executable(bellwetherctl
   keys/delete_command.cpp keys/import_command.cpp keys/key_lines.cpp keys/put_command.cpp keys/store_commands.cpp keys/watch_key_command.cpp
   queues/job_guard.cpp queues/redrive_claim.cpp queues/worker_group.cpp
   queues/job_process.cpp queues/queue_command.cpp queues/queue_options.cpp queues/redrive_command.cpp queues/work_command.cpp
+  schemas/connections.cpp schemas/copy_command.cpp
   services/hosts_command.cpp services/register_command.cpp services/service_options.cpp services/services_command.cpp
   topics/append_command.cpp topics/bench_command.cpp topics/group_commands.cpp topics/group_reset.cpp topics/group_view.cpp
   topics/queue_restore.cpp topics/queue_view.cpp
-  topics/message_line.cpp topics/tail_command.cpp topics/topic_commands.cpp topics/topic_export.cpp topics/topic_file.cpp
+  topics/message_line.cpp topics/message_printer.cpp topics/tail_command.cpp topics/topic_commands.cpp topics/topic_export.cpp topics/topic_file.cpp
   topics/topic_import.cpp topics/topic_options.cpp topics/topic_restore.cpp topics/topic_writer.cpp topics/transactions_command.cpp)
-target_link_libraries(bellwetherctl PRIVATE ctl_decisions ctl_login bucket backup client json_input records settings storage version nlohmann_json::nlohmann_json)
+target_link_libraries(bellwetherctl PRIVATE ctl_decisions ctl_login ctl_schemas bucket backup client json_input records settings storage version nlohmann_json::nlohmann_json)
 bellwether_runs_once(ctl_decisions)
 bellwether_runs_once(ctl_login)
+bellwether_runs_once(ctl_schemas)
 bellwether_runs_once(bellwetherctl)
 install(TARGETS bellwetherctl RUNTIME)

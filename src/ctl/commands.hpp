@@ -42,6 +42,7 @@ int run_delete(const Options& options);
 int run_keys(const Options& options);
 int run_export(const Options& options);
 int run_import(const Options& options);
+int run_schema_copy(const Options& options);
 int run_watch_key(const Options& options);
 int run_services(const Options& options);
 int run_hosts(const Options& options);

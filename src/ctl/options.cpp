@@ -16,6 +16,7 @@
 #include "ctl/command_hint.hpp"
 #include "ctl/common_flags.hpp"
 #include "ctl/queues/queue_options.hpp"
+#include "ctl/schemas/connections.hpp"
 #include "ctl/services/service_options.hpp"
 #include "ctl/topics/topic_options.hpp"
 #include "settings/address.hpp"
@@ -117,6 +118,9 @@ settings::Command define_tail(Options& options) {
   tail.flags.push_back({.names = "--uncommitted",
                         .help = "include open and aborted transactions",
                         .reader = settings::into_switch(options.uncommitted)});
+  tail.flags.push_back({.names = "--decode",
+                        .help = "print Avro, Protobuf and JSON Schema values as JSON; with --json, keys too",
+                        .reader = settings::into_switch(options.decodes)});
   return tail;
 }
 
@@ -215,19 +219,33 @@ settings::Command define_list(Command command, const std::string& what, Options&
   return list;
 }
 
+Flag registry_flag(Options& options, const std::string& direction, std::vector<std::string> excludes) {
+  return {.names = "--registry",
+          .value = "URL",
+          .help = "copy all schemas with their ids " + direction +
+                  " this schema registry; REGISTRY_AUTH may hold USER:PASSWORD",
+          .reader = settings::into_text(options.registry),
+          .excludes = std::move(excludes)};
+}
+
 settings::Command define_export(Options& options) {
   auto exported =
-      talking(Command::export_keys, "print keys, or a --topic, as JSON lines for import", options);
+      talking(Command::export_keys, "print keys, or a --topic, as JSON lines for import; or copy schemas", options);
   exported.flags.push_back(optional_key(options, "PREFIX", "export only the keys with this prefix"));
   exported.flags.push_back(log_flag(options, "export this topic's settings and messages instead of keys"));
   exported.flags.back().usual.clear();
   exported.flags.back().excludes = {"PREFIX"};
+  exported.flags.push_back(registry_flag(options, "to", {"PREFIX", "--topic"}));
+  exported.flags.push_back({.names = "--dry-run",
+                            .help = "count the schemas that would be copied, but change nothing",
+                            .reader = settings::into_switch(options.log.dry_run),
+                            .needs = "--registry"});
   return exported;
 }
 
 settings::Command define_import(Options& options) {
   auto imported =
-      talking(Command::import_keys, "store exported keys, also from Consul or etcd, or a --topic", options);
+      talking(Command::import_keys, "store exported keys, also from Consul or etcd, a --topic, or schemas", options);
   imported.flags.push_back({.names = "FILE",
                             .help = "the lines of export; without it, or with -, the standard input",
                             .reader = {[&options](std::string_view text) -> Result<void> {
@@ -237,6 +255,7 @@ settings::Command define_import(Options& options) {
   imported.flags.push_back(
       log_flag(options, "append the messages of export --topic or tail --json to this topic"));
   imported.flags.back().usual.clear();
+  imported.flags.push_back(registry_flag(options, "from", {"FILE", "--topic", "--format"}));
   imported.flags.push_back(
       {.names = "--format",
        .value = "FORMAT",
@@ -244,7 +263,7 @@ settings::Command define_import(Options& options) {
        .reader = settings::into_choice(options.key_format, {"bellwether", "consul", "etcd"}),
        .excludes = {"--topic"}});
   imported.flags.push_back({.names = "--dry-run",
-                            .help = "count the keys that would be stored and replaced, but change nothing",
+                            .help = "count the keys or schemas that would be stored, but change nothing",
                             .reader = settings::into_switch(options.log.dry_run),
                             .excludes = {"--topic"}});
   imported.flags.push_back(
@@ -499,6 +518,9 @@ std::string mistake_among_flags(const Options& options) {
   if (options.command == Command::backup && options.verify != options.backup.empty())
     return options.verify ? "--verify-bucket takes no PATH, because the leader knows its bucket"
                           : "PATH is required: the folder, which only its owner can read";
+  if (options.registry) {
+    if (const auto url = parse_registry_url(*options.registry); !url) return url.error().what;
+  }
   if (options.removes_host && options.key.empty()) return "--remove needs the NAME of a host";
   if (options.command != Command::restore) return mistake_in(options.service);
   const bool has_topic = !options.log_limit.log.empty();

@@ -166,6 +166,7 @@ struct Options {
   bool uncommitted = false;
   bool offsets = false;
   bool local = false;
+  bool decodes = false;
 
   std::chrono::milliseconds every{1'000};          // watch
   std::optional<std::chrono::milliseconds> after;  // doctor
@@ -211,6 +212,7 @@ struct Options {
 
   std::optional<std::string> restore_as;
   std::string key_format;  // import
+  std::optional<std::string> registry;  // import, export
 
   std::string secret_file;  // secret
   bool adds_next = false;

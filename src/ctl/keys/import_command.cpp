@@ -330,6 +330,7 @@ Result<void> check_store_space(const Options& options, Batch lines) {
 }  // namespace
 
 int run_import(const Options& options) {
+  if (options.registry) return run_schema_copy(options);
   if (options.log.is_named) return run_topic_import(options);
   const auto text = read_input(options.file);
   if (!text) return not_done(text.error().what);

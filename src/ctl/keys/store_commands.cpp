@@ -46,6 +46,7 @@ int run_keys(const Options& options) {
 
 // Prints keys as lines that a person can read, compare and edit (docs/store.md).
 int run_export(const Options& options) {
+  if (options.registry) return run_schema_copy(options);
   if (options.log.is_named) return run_topic_export(options);
   // Older members mark the keys with a lease only if `lines` has this value.
   const auto answer =

@@ -15,41 +15,13 @@
 #include "ctl/commands.hpp"
 #include "ctl/complete.hpp"
 #include "ctl/http_calls.hpp"
-#include "ctl/output.hpp"
+#include "ctl/schemas/connections.hpp"
 #include "ctl/topics/group_view.hpp"
-#include "ctl/topics/message_line.hpp"
+#include "ctl/topics/message_printer.hpp"
 #include "protocol/topic_message.hpp"
 
 namespace bellwether::ctl {
 namespace {
-
-// Writes what arrives together in one piece: up to 1 MiB at a time when there is much.
-class Printer {
- public:
-  explicit Printer(const Options& options) : options_(options) {}
-
-  template <typename AnyMessages>
-  bool print(const AnyMessages& messages, std::uint64_t count) {
-    text_.clear();
-    for_each_log_message(messages, [&](const Stamp& stamp, const LogMessage& message) {
-      add_message_line(text_, options_, stamp, message);
-      count -= 1;
-    });
-    if (count != 0) problem_ = "a member sent a body that does not hold its messages";
-    written_ = write_to_stdout(text_);
-    if (written_ == Written::failed) problem_ = "stdout cannot be written";
-    return problem_.empty() && written_ == Written::all;
-  }
-
-  bool reader_gone() const { return written_ == Written::reader_gone; }
-  const std::string& problem() const { return problem_; }
-
- private:
-  const Options& options_;
-  std::string text_;
-  std::string problem_;
-  Written written_ = Written::all;
-};
 
 bool is_final(const Error& error) { return error.code == std::errc::operation_not_permitted; }
 
@@ -57,7 +29,7 @@ class TailCommand {
  public:
   explicit TailCommand(const Options& options)
       : options_(options),
-        printer_(options),
+        printer_(options, [this](const client::HttpCall& call) { return call_registry(call); }),
         commits_(options.log.reader, log_name_in(options), client::OffsetCommits::IfPassed::fails),
         tail_(client::Members(options.members), tail_options(), std::random_device{}(), events()) {}
 
@@ -105,6 +77,12 @@ class TailCommand {
       };
     }
     return events;
+  }
+
+  // The connection is made for the first value with a schema. By then the tail has learned of all members.
+  Result<transport::HttpResponse> call_registry(const client::HttpCall& call) {
+    if (!registry_) registry_ = connect_to_cluster(tail_.members(), options_.timeout);
+    return registry_(call);
   }
 
   bool on_log_messages(const LogMessages& messages) {
@@ -183,7 +161,8 @@ class TailCommand {
   asio::io_context io_{1};
   asio::steady_timer save_timer_{io_};
   asio::steady_timer silence_timer_{io_};
-  Printer printer_;
+  RegistryCall registry_;
+  MessagePrinter printer_;
   client::OffsetCommits commits_;
   client::OffsetCommits::Offsets unsaved_;
   client::Tail tail_;

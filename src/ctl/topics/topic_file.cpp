@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/printable.hpp"
+#include "ctl/schemas/decoded_fields.hpp"
 #include "json_input/message_line.hpp"
 #include "protocol/config_definitions.hpp"
 #include "protocol/text_lines.hpp"
@@ -134,6 +135,7 @@ Result<TopicFile> read_topic_file(std::istream& in, std::int64_t now_ms, const V
                    " has more than 96 MiB; each message takes one line, as with jq -c");
     if (message_in_line(text, LinePlace::first).find_first_not_of(" \t\r") == std::string_view::npos)
       continue;
+    remove_decoded_fields(text);
     const Result<void> read =
         json_input::parse_line(text, records::headers_max).and_then([&](const InputJson& line) {
           note_marks(text, line.contains("partitions"), file);
