@@ -1,5 +1,6 @@
 // Reads a topic one page at a time. A position is a list with one offset for each partition that is read.
 import { call, getLatest, ifLeaderless, path, withQuery } from "./ask.js";
+import { addContents } from "./message_content.js";
 import { placeOf } from "./place.js";
 
 export const pageSize = 50;
@@ -10,7 +11,9 @@ const messagesPath = (name) => path`/v1/topics/${name}/messages`;
 
 async function read(name, query) {
   const text = await getLatest(messagesPath(name), { limit: pageSize, value_bytes: valueBytesMax, ...query });
-  return text.split("\n").filter((line) => line.trim() !== "").map((line) => JSON.parse(line));
+  const lines = text.split("\n").filter((line) => line.trim() !== "").map((line) => JSON.parse(line));
+  await addContents(lines.filter((line) => "offset" in line));
+  return lines;
 }
 
 export async function readWhole(topic, { partition, offset }) {

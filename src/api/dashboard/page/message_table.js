@@ -1,23 +1,19 @@
 // The table of messages. A row opens to show the whole message.
-import { downloadButton, excerpt, fromBase64, fromText, showBytes } from "./bytes.js";
+import { downloadButton, excerpt, showBytes } from "./bytes.js";
 import { html, patch } from "./dom.js";
+import { bytesOf, contentExcerpt, showContent, undecodedMark } from "./message_content.js";
 import { readWhole } from "./message_pages.js";
-import { bar, button, link, quiet, table, warning } from "./widgets.js";
+import { bar, button, entry, link, quiet, table, warning } from "./widgets.js";
 import { count, dateAndClock, size } from "./words.js";
 
 const headersMax = 200;
 const columns = [{ title: "Offset" }, { title: "Partition" }, { title: "Timestamp" }, { title: "Key" }, { title: "Value" }];
 
-const bytesOf = (text, base64) => (typeof text === "string" ? fromText(text) : base64 ? fromBase64(base64) : null);
-const keyOf = (message) => bytesOf(message.key, message.key_base64);
-const valueOf = (message) => bytesOf(message.message, message.base64);
-const entry = (name, ...content) => [html("dt", {}, name), html("dd", {}, content)];
-
 function showDetails(cell, topic, message, asHex) {
-  const { partition, offset, time, own_time, headers = [] } = message, value = valueOf(message);
+  const { partition, offset, time, own_time, headers = [], keyContent, valueContent } = message, value = valueContent.bytes;
   patch(cell, html("dl", {},
-    entry("Key", showBytes(keyOf(message), asHex)),
-    entry(value === null ? "Value" : `Value, ${size(value.length)}`, showBytes(value, asHex)),
+    entry("Key", showContent(topic, keyContent, asHex)),
+    entry(value === null ? "Value" : `Value, ${size(value.length)}`, showContent(topic, valueContent, asHex)),
     headers.length > 0 && entry("Headers", headers.slice(0, headersMax).map((header) => html("div", { class: "bar header" },
       html("pre", { class: "json-name" }, excerpt(bytesOf(header.name, header.name_base64))), showBytes(bytesOf(header.value, header.base64), asHex))),
     headers.length > headersMax && quiet(`… and ${count(headers.length - headersMax)} more`)),
@@ -30,9 +26,15 @@ function showDetails(cell, topic, message, asHex) {
 
 function rowOf(topic, message) {
   const opener = button(`${message.offset}`, null, { class: "plain", "aria-expanded": "false" });
+  const keyCell = html("td", { class: "excerpt" }), valueCell = html("td", { class: "excerpt" });
   const row = html("tr", { class: "message", onclick }, html("td", {}, opener), html("td", {}, message.partition),
-    html("td", { class: "quiet" }, dateAndClock(message.own_time ?? message.time)),
-    [keyOf(message), valueOf(message)].map((bytes) => html("td", { class: "excerpt" }, excerpt(bytes))));
+    html("td", { class: "quiet" }, dateAndClock(message.own_time ?? message.time)), keyCell, valueCell);
+  function showExcerpts() {
+    patch(keyCell, contentExcerpt(message.keyContent));
+    patch(valueCell, undecodedMark(message.valueContent), contentExcerpt(message.valueContent));
+  }
+  showExcerpts();
+  message.whenDecoded?.then(showExcerpts);
   async function onclick() {
     const wasOpen = opener.ariaExpanded === "true";
     opener.ariaExpanded = `${!wasOpen}`;
@@ -40,8 +42,9 @@ function rowOf(topic, message) {
     const cell = html("td", { colspan: columns.length }, quiet("Loading …"));
     row.after(html("tr", { class: "details" }, cell));
     try {
-      // Only a message whose value was cut has a size.
-      showDetails(cell, topic, message.size === undefined ? message : await readWhole(topic, message), false);
+      const whole = message.valueContent.isCut ? await readWhole(topic, message) : message;
+      showDetails(cell, topic, whole, false);
+      whole.whenDecoded?.then(() => showDetails(cell, topic, whole, cell.querySelector("[aria-pressed=true]") !== null));
     } catch (error) {
       patch(cell, warning(error.message));
     }

@@ -7,7 +7,7 @@ export async function request(path, { seconds = 3, headers, ...options } = {}, t
   const answer = await fetch(`.${path}`, { ...options, headers: { ...headers, ...authorization }, cache: "no-store",
     signal: AbortSignal.timeout(seconds * 1000) });
   const text = await answer.text();
-  const isJson = (answer.headers.get("content-type") ?? "").startsWith("application/json");
+  const isJson = /^application\/(vnd\.schemaregistry\.v1\+)?json/.test(answer.headers.get("content-type") ?? "");
   return { status: answer.status, body: isJson ? JSON.parse(text) : text, text };
 }
 

@@ -8,6 +8,7 @@ import { messagesTab } from "./messages.js";
 import { may, mayAny } from "./permissions.js";
 import { getProblems, problemList } from "./problems.js";
 import { Rates, historyCard } from "./samples.js";
+import { schemasTab } from "./schemas.js";
 import { openSend } from "./send.js";
 import { partitionsField, retentionOf, settingsTab } from "./settings.js";
 import { heldBackIn, heldBackNote } from "./transactions.js";
@@ -77,6 +78,7 @@ export function topicView(route) {
     may("read", name) && { id: "messages", label: "Messages", view: messagesTab },
     { id: "partitions", label: "Partitions", view: partitionsTab },
     { id: "groups", label: "Groups", view: groupsTab },
+    { id: "schemas", label: "Schemas", view: schemasTab },
     { id: "settings", label: "Settings", view: settingsTab },
   ].filter(Boolean);
   const chosen = tabs.find(({ id }) => id === query.tab) ?? tabs[0], tab = chosen.view(route);

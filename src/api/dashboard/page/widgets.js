@@ -12,6 +12,7 @@ export const quiet = (text) => html("span", { class: "quiet" }, text);
 export const bar = (...children) => html("div", { class: "bar" }, children);
 export const card = (...children) => html("section", { class: "card" }, children);
 export const stack = (...children) => html("div", { class: "stack" }, children);
+export const entry = (name, ...content) => [html("dt", {}, name), html("dd", {}, content)];
 export const warning = (...children) => html("p", { class: "warning" }, children);
 
 export const heading = (steps, ...actions) => bar(html("h1", {}, steps.map((step, i) => [i > 0 && quiet(" / "), step])), actions);

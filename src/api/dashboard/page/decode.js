@@ -1,0 +1,34 @@
+// Has the member decode the keys and values that name a schema (SR16). The JSON stays a text, because parsing would round its numbers.
+import { call } from "./ask.js";
+import { toBase64 } from "./bytes.js";
+
+const batchValuesMax = 1000, batchBytesMax = 256 * 1024, valueBytesMax = 2 * 1024 * 1024;
+
+export const noRegistry = "This member has an older release without a schema registry.";
+
+// A serializer begins its output with a zero byte and the schema's id.
+export const namesSchema = (bytes) => bytes?.[0] === 0;
+
+function firstBatchOf(values) {
+  let bytes = 0;
+  return values.slice(0, batchValuesMax).filter((value, i) => (bytes += value.length) <= batchBytesMax || i === 0);
+}
+
+// Returns a map from each of the values to its {id, json, error}. If a call fails, that is the error of the remaining values.
+export async function decodeAll(values) {
+  const results = new Map(values.filter(({ length }) => length > valueBytesMax).map((value) => [value, { error: "It is longer than 2 MiB." }]));
+  let rest = values.filter((value) => !results.has(value));
+  try {
+    while (rest.length > 0) {
+      // The member may stop before the end of the list.
+      const { results: some } = await call("POST", "/v1/decode", { values: firstBatchOf(rest).map(toBase64) });
+      if (!some?.length) throw new Error("This member sent an unexpected response.");
+      some.forEach((result, i) => results.set(rest[i], result));
+      rest = rest.slice(some.length);
+    }
+  } catch (failure) {
+    const error = failure.status === 404 ? noRegistry : failure.status ? failure.message : "This member did not respond.";
+    for (const value of rest) results.set(value, { error });
+  }
+  return results;
+}

@@ -1,0 +1,44 @@
+// The key and the value of a message, each as {bytes, isCut, decoded}, and how they are shown.
+import { excerpt, fromBase64, fromText, showBytes } from "./bytes.js";
+import { decodeAll, namesSchema, noRegistry } from "./decode.js";
+import { html } from "./dom.js";
+import { badge, link, quiet } from "./widgets.js";
+import { visible } from "./words.js";
+
+// A list waits this long for the decoded values, so that it neither flickers nor depends on a busy registry.
+const decodeWaitMs = 500;
+
+export const bytesOf = (text, base64) => (typeof text === "string" ? fromText(text) : base64 ? fromBase64(base64) : null);
+
+// Gives each message its `keyContent` and `valueContent`. Their `decoded` is filled in by the time that `whenDecoded` resolves.
+export async function addContents(messages) {
+  for (const message of messages) {
+    message.keyContent = { bytes: bytesOf(message.key, message.key_base64) };
+    // Only a message whose value was cut has a size.
+    message.valueContent = { bytes: bytesOf(message.message, message.base64), isCut: message.size !== undefined };
+  }
+  const encoded = messages.flatMap(({ keyContent, valueContent }) => [keyContent, valueContent]).filter(({ bytes }) => namesSchema(bytes));
+  if (encoded.length === 0) return;
+  const whenDecoded = decodeAll(encoded.map(({ bytes }) => bytes)).then((results) => {
+    for (const content of encoded) content.decoded = results.get(content.bytes);
+  });
+  for (const message of messages) message.whenDecoded = whenDecoded;
+  await Promise.race([whenDecoded, new Promise((resolve) => { setTimeout(resolve, decodeWaitMs); })]);
+}
+
+// Decoding a cut value ends with an error, but the text before that error is the beginning of the whole.
+export function contentExcerpt({ bytes, isCut, decoded }) {
+  if (!decoded?.json || (decoded.error && !isCut)) return excerpt(bytes);
+  return [excerpt(fromText(decoded.json)), isCut && "…"];
+}
+
+// Keys get no such mark in a list, because a binary integer begins with a zero byte, too.
+export const undecodedMark = ({ isCut, decoded }) => Boolean(decoded?.error) && !isCut && decoded.error !== noRegistry &&
+  [html("span", { title: visible(decoded.error) }, badge("not decoded", "warn")), " "];
+
+export function showContent(topic, { bytes, decoded }, asHex) {
+  if (!decoded) return showBytes(bytes, asHex);
+  const note = decoded.error ? quiet(`Not decoded: ${visible(decoded.error)}`)
+    : link("topics", topic.name, { tab: "schemas", id: decoded.id }, `Schema ${decoded.id}`);
+  return [showBytes(decoded.error || asHex ? bytes : fromText(decoded.json), asHex), html("p", { class: "legend decoding" }, note)];
+}
