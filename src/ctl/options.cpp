@@ -229,8 +229,8 @@ Flag registry_flag(Options& options, const std::string& direction, std::vector<s
 }
 
 settings::Command define_export(Options& options) {
-  auto exported =
-      talking(Command::export_keys, "print keys, or a --topic, as JSON lines for import; or copy schemas", options);
+  auto exported = talking(Command::export_keys,
+                          "print keys, or a --topic, as JSON lines for import; or copy schemas", options);
   exported.flags.push_back(optional_key(options, "PREFIX", "export only the keys with this prefix"));
   exported.flags.push_back(log_flag(options, "export this topic's settings and messages instead of keys"));
   exported.flags.back().usual.clear();
@@ -244,8 +244,8 @@ settings::Command define_export(Options& options) {
 }
 
 settings::Command define_import(Options& options) {
-  auto imported =
-      talking(Command::import_keys, "store exported keys, also from Consul or etcd, a --topic, or schemas", options);
+  auto imported = talking(Command::import_keys,
+                          "store exported keys, also from Consul or etcd, a --topic, or schemas", options);
   imported.flags.push_back({.names = "FILE",
                             .help = "the lines of export; without it, or with -, the standard input",
                             .reader = {[&options](std::string_view text) -> Result<void> {

@@ -211,7 +211,7 @@ struct Options {
   std::optional<std::uint64_t> restored_bytes_max;          // restore
 
   std::optional<std::string> restore_as;
-  std::string key_format;  // import
+  std::string key_format;               // import
   std::optional<std::string> registry;  // import, export
 
   std::string secret_file;  // secret

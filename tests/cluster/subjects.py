@@ -37,7 +37,8 @@ SUBJECTS = {
     "src/ctl": f"{BACKUPS} clients ctl_failover group_repair jobs keys_as_text kafka_transactions locks log_tools "
                "manual packaging reading recover retention_settings revocation secret services spellings storage "
                "typing_mistakes waits watch purge doctor beliefs published_ports logins_programs data_owner "
-               "one_address kafka_queue_tools queue_commands wait_command old_copies hosts",
+               "one_address kafka_queue_tools queue_commands wait_command old_copies hosts schema_copy tail_decode",
+    "src/ctl/schemas": "schema_copy tail_decode",
     "src/election": f"{FAILOVER} links",
     "src/json_input": "topic_copies keys_as_text console_calls",
     "src/library": "library examples start beliefs logins_programs",

@@ -19,8 +19,9 @@ std::string count_with_noun(std::size_t count, const std::string& noun) {
 }
 
 std::string describe_changes(const CopyCounts& counts) {
-  return count_with_noun(counts.versions, "version") + ", " + count_with_noun(counts.deletions, "soft deletion") +
-         " and " + count_with_noun(counts.levels, "compatibility level");
+  return count_with_noun(counts.versions, "version") + ", " +
+         count_with_noun(counts.deletions, "soft deletion") + " and " +
+         count_with_noun(counts.levels, "compatibility level");
 }
 
 std::string summary_of_copy(const Options& options, const CopyCounts& counts, const CopyRemarks& remarks) {
@@ -64,8 +65,9 @@ int copy_between(const Options& options, const RegistryApi& source, const Regist
   if (!contents) return not_done(contents.error().what + ". Nothing was copied");
   // From now on a signal must not end the program before a subject has its former mode back.
   catch_interrupts();
-  const CopyOutcome outcome = copy_schemas(*contents, destination, options.log.dry_run ? CopyRun::dry : CopyRun::real,
-                                           progress_on_terminal("copying schemas"), remarks);
+  const CopyOutcome outcome =
+      copy_schemas(*contents, destination, options.log.dry_run ? CopyRun::dry : CopyRun::real,
+                   progress_on_terminal("copying schemas"), remarks);
   for (const std::string& warning : remarks.warnings) warn("warning: " + warning);
   for (const std::string& problem : remarks.problems) warn(problem);
   if (!outcome.end && options.log.dry_run) return not_done(outcome.end.error().what);
@@ -86,8 +88,9 @@ int run_schema_copy(const Options& options) {
   const std::string credentials = variable == nullptr ? "" : variable;
   if (!credentials.empty() && credentials.find(':') == std::string::npos)
     return not_done("the variable REGISTRY_AUTH has to be USER:PASSWORD");
-  const RegistryApi other(url->text(),
-                          with_hint_at_credentials(connect_to_registry(*url, credentials, options.timeout), url->text()));
+  const RegistryApi other(
+      url->text(),
+      with_hint_at_credentials(connect_to_registry(*url, credentials, options.timeout), url->text()));
   const RegistryApi cluster("the cluster", connect_to_cluster(options.members, options.timeout));
   return options.command == Command::import_keys ? copy_between(options, other, cluster)
                                                  : copy_between(options, cluster, other);

@@ -31,8 +31,8 @@ std::size_t end_of_field(std::string_view line, std::size_t begin) {
 
 bool is_decoded_field(std::string_view field) {
   const std::size_t name = field.find_first_not_of(" \t");
-  return name != field.npos &&
-         (field.substr(name).starts_with(decoded_key_name) || field.substr(name).starts_with(decoded_value_name));
+  return name != field.npos && (field.substr(name).starts_with(decoded_key_name) ||
+                                field.substr(name).starts_with(decoded_value_name));
 }
 
 }  // namespace

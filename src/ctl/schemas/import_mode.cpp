@@ -38,7 +38,8 @@ Result<void> ImportMode::enter(const std::string& subject) {
   Result<void> set = registry_.set_mode(subject, import_mode_name);
   if (set) return set;
   const std::error_code code = set.error().code;
-  if (code == item_refused || code == std::errc::operation_not_permitted || code == std::errc::not_supported) {
+  if (code == item_refused || code == std::errc::operation_not_permitted ||
+      code == std::errc::not_supported) {
     entered_.reset();
   } else if (leave() && code == std::errc::timed_out) {
     // The registry may still carry out the request that has timed out.

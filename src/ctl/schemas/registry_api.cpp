@@ -78,7 +78,8 @@ std::optional<SubjectVersion> version_in(const RegistryJson& object) {
 RegistryJson request_for(const RegisteredSchema& schema) {
   RegistryJson request = {{"schemaType", schema.type}, {"schema", schema.text}};
   for (const auto& [name, target] : schema.references)
-    request["references"].push_back({{"name", name}, {"subject", target.subject}, {"version", target.version}});
+    request["references"].push_back(
+        {{"name", name}, {"subject", target.subject}, {"version", target.version}});
   return request;
 }
 
@@ -126,8 +127,8 @@ template <typename Item>
 Result<std::set<Item>> RegistryApi::list(const std::string& target, IfMissing if_missing) const {
   std::set<Item> items;
   for (std::size_t offset = 0; items.size() <= list_items_max;) {
-    const client::HttpCall request{
-        .target = target + "offset=" + std::to_string(offset) + "&limit=" + std::to_string(list_page_items)};
+    const client::HttpCall request{.target = target + "offset=" + std::to_string(offset) +
+                                             "&limit=" + std::to_string(list_page_items)};
     const auto page = ask(request, if_missing);
     if (!page) return tl::unexpected(page.error());
     if (!page->is_array() && !page->is_null()) return unexpected_response(request);
@@ -171,7 +172,8 @@ Result<std::optional<SubjectVersion>> RegistryApi::version(const VersionKey& key
 }
 
 Result<std::optional<SubjectVersion>> RegistryApi::any_version_with(std::int32_t id) const {
-  const client::HttpCall request{.target = "/schemas/ids/" + std::to_string(id) + "/versions?deleted=true&limit=1"};
+  const client::HttpCall request{.target =
+                                     "/schemas/ids/" + std::to_string(id) + "/versions?deleted=true&limit=1"};
   const auto users = ask(request, IfMissing::null);
   if (!users) return tl::unexpected(users.error());
   if (users->empty()) return std::nullopt;
@@ -182,14 +184,16 @@ Result<std::optional<SubjectVersion>> RegistryApi::any_version_with(std::int32_t
 
 Result<std::optional<SubjectVersion>> RegistryApi::look_up(const std::string& subject,
                                                            const RegisteredSchema& schema) const {
-  return ask_for_version({"POST", path_for("/subjects", subject) + "?deleted=true", request_for(schema).dump()});
+  return ask_for_version(
+      {"POST", path_for("/subjects", subject) + "?deleted=true", request_for(schema).dump()});
 }
 
 Result<void> RegistryApi::import_version(const SubjectVersion& added) const {
   RegistryJson request = request_for(added.schema);
   request["id"] = added.id;
   request["version"] = added.key.version;
-  return ask({"POST", path_for("/subjects", added.key.subject) + "/versions", request.dump()}, IfMissing::error)
+  return ask({"POST", path_for("/subjects", added.key.subject) + "/versions", request.dump()},
+             IfMissing::error)
       .map(discard_response);
 }
 

@@ -67,7 +67,8 @@ class ContentsReader {
     return source_.config(subject).map([&](RegistryConfig config) {
       const std::string owner = subject.empty() ? "the global config" : "the config of " + printable(subject);
       if (config.has_rule_set)
-        remarks_.problems.push_back("the rule set in " + owner + " is not copied, because Bellwether has no rules");
+        remarks_.problems.push_back("the rule set in " + owner +
+                                    " is not copied, because Bellwether has no rules");
       if (!config.others.empty())
         remarks_.warnings.push_back(owner + " is copied without " + printable(join(config.others)));
       contents_.configs[subject] = std::move(config);
@@ -85,7 +86,8 @@ class ContentsReader {
     if (!live->empty()) latest_[subject] = *live->rbegin();
     for (const std::int32_t number : *all) {
       const VersionKey key{subject, number};
-      Result<void> done = remarks_.absorb_refusal(describe_version(key), read_version(key, !live->contains(number)));
+      Result<void> done =
+          remarks_.absorb_refusal(describe_version(key), read_version(key, !live->contains(number)));
       if (!done) return done;
     }
     return read_config(subject);
@@ -100,11 +102,13 @@ class ContentsReader {
     if (version.has_rule_set) return failure(item_refused, "it has a rule set, and Bellwether has no rules");
     // A request with such a number would let the destination choose another one.
     if (version.id < 1 || key.version < 1) return failure(item_refused, "its id or version is below 1");
-    if (version.has_metadata) remarks_.warnings.push_back("the metadata of " + describe_version(key) + " is dropped");
+    if (version.has_metadata)
+      remarks_.warnings.push_back("the metadata of " + describe_version(key) + " is dropped");
     version.key = key;
     version.is_deleted = is_deleted;
     bytes_ += bytes_in_memory(version);
-    if (bytes_ > contents_bytes_max) return failure(std::errc::value_too_large, "the source has more than 1 GiB of schemas");
+    if (bytes_ > contents_bytes_max)
+      return failure(std::errc::value_too_large, "the source has more than 1 GiB of schemas");
     contents_.versions.push_back(std::move(version));
     return {};
   }
@@ -113,7 +117,8 @@ class ContentsReader {
     for (SubjectVersion& version : contents_.versions) {
       for (SchemaReference& reference : version.schema.references) {
         const auto latest = latest_.find(reference.target.subject);
-        if (reference.target.version == -1 && latest != latest_.end()) reference.target.version = latest->second;
+        if (reference.target.version == -1 && latest != latest_.end())
+          reference.target.version = latest->second;
       }
     }
   }

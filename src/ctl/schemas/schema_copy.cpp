@@ -85,7 +85,8 @@ class SchemaCopy {
     // The destination may have another schema under the referenced version's name, which would change the meaning.
     for (const SchemaReference& reference : version.schema.references) {
       if (!copied_.contains(reference.target))
-        return failure(item_refused, "it references " + describe_version(reference.target) + ", which is not copied");
+        return failure(item_refused,
+                       "it references " + describe_version(reference.target) + ", which is not copied");
     }
     const auto present = destination_.version(version.key, Deleted::included);
     if (!present) return tl::unexpected(present.error());
@@ -120,8 +121,9 @@ class SchemaCopy {
         .and_then([&] { return destination_.version(version.key, Deleted::included); })
         .and_then([&](const std::optional<SubjectVersion>& stored) -> Result<void> {
           if (stored && stored->id == version.id) return {};
-          return failure(item_refused, "the destination has accepted it, but not as this version with the id " +
-                                           std::to_string(version.id));
+          return failure(item_refused,
+                         "the destination has accepted it, but not as this version with the id " +
+                             std::to_string(version.id));
         });
   }
 
@@ -150,8 +152,9 @@ class SchemaCopy {
 
   Result<void> copy_configs() {
     for (const auto& entry : contents_.configs) {
-      Result<void> done = step(entry.first.empty() ? "the global level" : "the level of " + printable(entry.first),
-                               [&] { return copy_config(entry.first, entry.second); });
+      Result<void> done =
+          step(entry.first.empty() ? "the global level" : "the level of " + printable(entry.first),
+               [&] { return copy_config(entry.first, entry.second); });
       if (!done) return done;
     }
     return {};

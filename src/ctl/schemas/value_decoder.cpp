@@ -23,7 +23,8 @@ std::string text_field(const nlohmann::json& object, const char* name) {
 
 // The JSON stays a text, because a parser would round its numbers.
 DecodedValue decoded_value_in(const nlohmann::json& result) {
-  if (const std::string error = text_field(result, "error"); !error.empty()) return {.error = printable(error)};
+  if (const std::string error = text_field(result, "error"); !error.empty())
+    return {.error = printable(error)};
   std::string json = text_field(result, "json");
   // JSON has these bytes only as white space between its tokens.
   std::erase_if(json, [](char byte) { return static_cast<unsigned char>(byte) < ' '; });
@@ -62,7 +63,8 @@ Result<void> ValueDecoder::decode_batch(std::size_t first) {
   const auto body = nlohmann::json::parse(is_bounded ? std::string_view(response->body) : "", nullptr, false);
   if (response->status != 200) {
     const std::string message = printable(text_field(body, "message"));
-    return failure(std::errc::io_error, message.empty() ? "status " + std::to_string(response->status) : message);
+    return failure(std::errc::io_error,
+                   message.empty() ? "status " + std::to_string(response->status) : message);
   }
   const auto results = body.find("results");
   if (results == body.end() || !results->is_array() || results->empty() || results->size() > count)

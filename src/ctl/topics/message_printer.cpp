@@ -32,9 +32,13 @@ bool MessagePrinter::print_any(const AnyMessages& messages, std::uint64_t count)
   return flush() && problem_.empty();
 }
 
-bool MessagePrinter::print(const Messages& messages, std::uint64_t count) { return print_any(messages, count); }
+bool MessagePrinter::print(const Messages& messages, std::uint64_t count) {
+  return print_any(messages, count);
+}
 
-bool MessagePrinter::print(const LogMessages& messages, std::uint64_t count) { return print_any(messages, count); }
+bool MessagePrinter::print(const LogMessages& messages, std::uint64_t count) {
+  return print_any(messages, count);
+}
 
 Result<void> MessagePrinter::add_decoded(const StampedMessages& messages) {
   std::vector<std::string_view> keys_and_values;
@@ -55,8 +59,8 @@ Result<void> MessagePrinter::add_decoded(const StampedMessages& messages) {
   return {};
 }
 
-void MessagePrinter::add_decoded_line(const Stamp& stamp, const TopicMessage& message, const DecodedValue& key,
-                                      const DecodedValue& value) {
+void MessagePrinter::add_decoded_line(const Stamp& stamp, const TopicMessage& message,
+                                      const DecodedValue& key, const DecodedValue& value) {
   // Keys that are binary integers begin with a zero byte, too. The same reason is not repeated for each of them.
   if (!key.error.empty() && std::exchange(last_key_error_, key.error) != key.error)
     warn_of_undecoded(stamp, "key", key.error);
