@@ -53,7 +53,8 @@ def plain_message(message: Message) -> Any:
         return timestamp_pb2.Timestamp(seconds=message.seconds, nanos=message.nanos).ToJsonString()
     if message.DESCRIPTOR.full_name == "confluent.type.Decimal":
         return decimal.Decimal(f"{int.from_bytes(message.value, 'big', signed=True)}e{-message.scale}")
-    return {field.name: plain_field(field, value) for field, value in message.ListFields()}
+    return {field.name: plain_field(field, getattr(message, field.name)) for field in message.DESCRIPTOR.fields
+            if not field.has_presence or message.HasField(field.name)}
 
 
 class ProtobufOrders:
@@ -103,5 +104,5 @@ class ProtobufOrders:
             **note, **{name: random.text() for name in self.added})
 
     def plain(self, order: Message) -> dict[str, Any]:
-        """Returns the fields that are set, with Python's own types."""
+        """Returns the order with Python's own types, and without the optional fields that are not set."""
         return plain_message(order)
