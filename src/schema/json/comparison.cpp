@@ -102,7 +102,7 @@ Problems Comparison::prove(const Conjunction& writer, const Union& goal) {
 // The writer has one type and no unions.
 Problems Comparison::fit_some_branch(const Conjunction& writer, const Union& goal) {
   const std::vector<Tag> tags = conjunctions_.tags_of(writer);
-  const std::size_t first = next_branches_[&goal];
+  const std::size_t first = next_branches_[{&goal, writer.types}];
   std::size_t candidates = 0;
   Problems closest;
   for (std::size_t tried = 0; tried < goal.branches.size() && !budget_.is_exhausted(); ++tried) {
@@ -111,7 +111,7 @@ Problems Comparison::fit_some_branch(const Conjunction& writer, const Union& goa
     Problems problems = meet_all_goals(writer, *goal.branches[index]);
     if (problems.is_empty() && goal.is_exclusive) problems = avoid_other_branches(writer, tags, goal, index);
     if (problems.is_empty()) {
-      next_branches_[&goal] = index + 1;
+      next_branches_[{&goal, writer.types}] = index + 1;
       return {};
     }
     if (++candidates == 1 || problems.list().size() < closest.list().size()) closest = std::move(problems);

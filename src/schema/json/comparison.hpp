@@ -7,8 +7,9 @@
 #pragma once
 
 #include <cstddef>
+#include <map>
 #include <span>
-#include <unordered_map>
+#include <utility>
 #include <vector>
 
 #include "schema/json/conjunction.hpp"
@@ -54,8 +55,8 @@ class Comparison {
   Patterns patterns_{budget_};
   Sameness sameness_{budget_};
   Verdicts verdicts_;
-  // Branches mostly keep their order, so the search in a union begins after the branch that fitted last.
-  std::unordered_map<const Union*, std::size_t> next_branches_;
+  // Branches mostly keep their order, so a search begins after the branch that the same type fitted last.
+  std::map<std::pair<const Union*, Types>, std::size_t> next_branches_;
 };
 
 }  // namespace bellwether::schema::json

@@ -18,6 +18,7 @@ constexpr std::int64_t compiled_bytes_max = 256 << 10;
 constexpr std::size_t compiled_patterns_max = 64;
 constexpr std::size_t steps_per_pattern = 1000;
 constexpr std::size_t steps_per_pattern_byte = 100;
+constexpr std::size_t steps_per_oversized_pattern = 20'000;
 
 // Returns a text with which every name that matches the pattern begins.
 std::string_view literal_prefix_of(std::string_view pattern) {
@@ -49,6 +50,9 @@ const re2::RE2* Patterns::compiled(std::string_view pattern) {
   options.set_max_mem(compiled_bytes_max);
   options.set_never_capture(true);
   auto regex = std::make_unique<RE2>(std::string(pattern), options);
+  // A short text may still make a large program, or fail only when the program has reached its limit.
+  if (regex->ok()) budget_.spend(static_cast<std::size_t>(regex->ProgramSize()));
+  if (regex->error_code() == RE2::ErrorPatternTooLarge) budget_.spend(steps_per_oversized_pattern);
   if (!regex->ok()) regex.reset();
   return (compiled_[pattern] = std::move(regex)).get();
 }

@@ -113,7 +113,9 @@ class ValueBuilder final : public SyntaxChecker {
   bool close() {
     Value value = std::move(open_.back());
     open_.pop_back();
-    value.children.shrink_to_fit();
+    // The spare pages of a long list are never touched, whereas shrinking it would double the peak.
+    constexpr std::size_t short_list_max = 1000;
+    if (value.children.size() <= short_list_max) value.children.shrink_to_fit();
     open_.back().children.push_back(std::move(value));
     return true;
   }

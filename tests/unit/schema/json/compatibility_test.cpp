@@ -171,7 +171,7 @@ TEST(JsonSchemaCompatibility, NoValueMayFitTwoBranchesOfTheReadersOneOf) {
   const std::string overlap = "which oneOf refuses";
   expect_verdicts({
       {"{'type':'integer'}", "{'oneOf':[{'type':'integer'},{'type':'number'}]}", overlap},
-      {"{'const':1}", "{'oneOf':[{'const':1},{'const':1},{'const':2}]}", overlap},
+      {"{'const':1}", "{'oneOf':[{'const':1},{'const':1},{'const':2}]}", "oneOf refuses it"},
       {"{'anyOf':[" + a + "," + b + "]}", "{'oneOf':[" + a + "," + b + "]}", overlap},
       {"{'oneOf':[{'required':['a']},{'required':['b']}]}",
        "{'oneOf':[{'required':['a']},{'required':['b']},{'required':['c']}]}", overlap},

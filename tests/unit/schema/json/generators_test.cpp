@@ -39,7 +39,7 @@ TEST(JsonSchemaGenerators, Pydantic) {
       {model, edited(model, "'lives':{'type':'integer'}", "'lives':{'type':'number'}"),
        "Cat/properties/lives"},
       {model, edited(model, "'$ref':'#/$defs/Color',", "'anyOf':[{'$ref':'#/$defs/Color'},{'type':'null'}],"),
-       "allows the type null"},
+       "allows the value null"},
   });
   const std::string open = edited(model, "'additionalProperties':false,", "");
   expect_verdicts({
@@ -66,7 +66,7 @@ TEST(JsonSchemaGenerators, Java) {
       "'Line':{'type':'object','additionalProperties':false,'properties':{'count':{'type':'integer'}}}}}";
   expect_only_loosening({
       {model, edited(model, "'count':", "'sku':{'oneOf':[" + null + "{'type':'string'}]},'count':"),
-       "#/definitions/Line: the writer allows the property 'sku'"},
+       "#/definitions/Line (for the property 'lines'): the writer allows the property 'sku'"},
       {model, edited(model, "'PAID'", "'PAID','SENT'"), "the value 'SENT'"},
       {model, edited(model, "{'type':'integer'}", "{'oneOf':[" + null + "{'type':'integer'}]}"),
        "the type null"},
