@@ -5,6 +5,7 @@ go 1.25.0
 require (
 	github.com/IBM/sarama v1.60.1
 	github.com/twmb/franz-go v1.21.5
+	github.com/twmb/franz-go/pkg/sr v1.8.0
 )
 
 require (
