@@ -32,7 +32,8 @@ CONNECTIONS, WINDOW = 4, 32
 
 
 def typical_schema(name: str) -> dict[str, Any]:
-    return record(name, *({"name": f"field{number}", "type": ["null", "string"], "default": None} for number in range(15)))
+    optional = {"type": ["null", "string"], "default": None}
+    return record(name, *({"name": f"field{number}", **optional} for number in range(15)))
 
 
 @contextlib.contextmanager

@@ -34,7 +34,8 @@ class ClientCases:
         client.end()
         versions = list(range(1, len(client.said("round")) + 1))
         for registry in registries:
-            self.assertEqual([versions] * 3, [registry.get(f"/subjects/{name}/versions?deleted=true") for name in ORDERS])
+            for subject in ORDERS:
+                self.assertEqual(versions, registry.get(f"/subjects/{subject}/versions?deleted=true"), subject)
 
     def test_need_only_a_node_with_dev(self) -> None:
         node = processes.start([self.cluster.program("bellwether-node"), "--dev", "--myport", "0"], text=True,

@@ -1,4 +1,4 @@
-"""Orders in Protobuf, from the files in shop/. The serializer uploads their descriptors, and skips the built-in ones."""
+"""Orders in Protobuf, from the files in shop/. The serializer uploads their descriptors, but no built-in ones."""
 import decimal
 import pathlib
 import subprocess
@@ -96,7 +96,8 @@ class ProtobufOrders:
         return self.order_class(
             number=random.integer(64), is_gift=random.boolean(), discount=random.double(), signature=random.blob(),
             customer={"id": random.integer(64, signed=False), "addresses": random.list_of(address)},
-            state=random.choice(STATES), items=random.list_of(item), placed={"seconds": random.seconds(), "nanos": nanos},
+            state=random.choice(STATES), items=random.list_of(item),
+            placed={"seconds": random.seconds(), "nanos": nanos},
             gifts=random.map_of(item), priority=random.choice((None, random.integer(32))),
             history=dict(random.list_of(lambda: (random.integer(64), random.randint(-1, 1)))),
             changes=random.list_of(lambda: random.integer(64)),
