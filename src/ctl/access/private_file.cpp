@@ -12,13 +12,6 @@
 namespace bellwether::ctl {
 namespace {
 
-std::filesystem::path without_links(const std::filesystem::path& named) {
-  std::error_code error;
-  std::filesystem::path path =
-      std::filesystem::weakly_canonical(std::filesystem::absolute(named, error), error);
-  return error ? named : path;
-}
-
 // Some file systems refuse every chown() and chmod(), so this function makes no call that would change nothing.
 bool copy_owner_and_mode(const struct stat& model, int file) {
   struct stat own {};
@@ -50,7 +43,7 @@ Result<void> write_new_file(const std::filesystem::path& path, std::string_view 
 
 // Some network file systems cannot sync a folder, and a drop folder cannot be opened. The file is in place anyway.
 Result<void> sync_folder_of(const std::filesystem::path& path) {
-  auto synced = storage::sync_directory(path.parent_path());
+  auto synced = storage::sync_directory(path.has_parent_path() ? path.parent_path() : ".");
   if (synced || synced.error().code == std::errc::invalid_argument ||
       synced.error().code == std::errc::not_supported || synced.error().code == std::errc::permission_denied)
     return {};
@@ -58,22 +51,10 @@ Result<void> sync_folder_of(const std::filesystem::path& path) {
                  path.string() + " was written, but may not survive a power cut: " + synced.error().what);
 }
 
-}  // namespace
-
-Result<void> create_private_file(const std::filesystem::path& path, std::string_view text) {
-  return write_new_file(path, text, nullptr).and_then([&] { return sync_folder_of(without_links(path)); });
-}
-
-std::filesystem::path staging_path(const std::filesystem::path& named) {
-  return without_links(named) += ".new";
-}
-
-Result<void> replace_private_file(const std::filesystem::path& named, std::string_view text) {
-  const std::filesystem::path path = without_links(named);
+Result<void> replace_by_staged_file(const std::filesystem::path& path, std::string_view text,
+                                    const struct stat* model) {
   const std::filesystem::path staged = staging_path(path);
-  struct stat before {};
-  const bool is_readable = ::access(path.c_str(), R_OK) == 0 && ::stat(path.c_str(), &before) == 0;
-  auto written = write_new_file(staged, text, is_readable ? &before : nullptr);
+  auto written = write_new_file(staged, text, model);
   if (!written && written.error().code == std::errc::file_exists)
     written.error().what =
         staged.string() + " is left over from an interrupted command: remove it, and run this again";
@@ -82,6 +63,31 @@ Result<void> replace_private_file(const std::filesystem::path& named, std::strin
   auto failed = file_failure(path, "replaced");
   ::unlink(staged.c_str());
   return failed;
+}
+
+}  // namespace
+
+Result<void> create_private_file(const std::filesystem::path& path, std::string_view text) {
+  return write_new_file(path, text, nullptr).and_then([&] { return sync_folder_of(path); });
+}
+
+std::filesystem::path staging_path(std::filesystem::path path) { return path += ".new"; }
+
+Result<void> replace_private_file(const std::filesystem::path& path, std::string_view text) {
+  return replace_by_staged_file(path, text, nullptr);
+}
+
+Result<void> rewrite_private_file(const std::filesystem::path& named, std::string_view text) {
+  struct stat before {};
+  if (::stat(named.c_str(), &before) != 0) return file_failure(named, "replaced");
+  // Renaming over a name such as /dev/stdin would destroy that name, and store the text where nobody looks for it.
+  if (!S_ISREG(before.st_mode))
+    return failure(std::errc::invalid_argument,
+                   named.string() + " cannot be replaced, because it is not a regular file");
+  std::error_code error;
+  const std::filesystem::path path = std::filesystem::canonical(named, error);
+  if (error) return failure(error, named.string() + " cannot be replaced: " + error.message());
+  return replace_by_staged_file(path, text, &before);
 }
 
 }  // namespace bellwether::ctl

@@ -13,9 +13,14 @@ namespace bellwether::ctl {
 // Creates a file that only its owner can read. Errors: file_exists leaves the existing file unchanged.
 Result<void> create_private_file(const std::filesystem::path& path, std::string_view text);
 
-// Replaces the file, or the target of a link, by way of staging_path(). A file that the caller can read keeps its owner
-// and mode, because root may change a file that a node has to read. Any other becomes private to the caller.
-Result<void> replace_private_file(const std::filesystem::path& named, std::string_view text);
-std::filesystem::path staging_path(const std::filesystem::path& named);
+// Gives the name to a new file that only the caller can read, whatever had that name before.
+Result<void> replace_private_file(const std::filesystem::path& path, std::string_view text);
+
+// Replaces an existing regular file, also behind a link. The file keeps its owner and mode, because root may change a
+// file that a node has to read.
+Result<void> rewrite_private_file(const std::filesystem::path& named, std::string_view text);
+
+// Returns the name under which both functions write the text before they rename it.
+std::filesystem::path staging_path(std::filesystem::path path);
 
 }  // namespace bellwether::ctl

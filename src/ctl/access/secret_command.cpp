@@ -68,7 +68,7 @@ int make(const std::string& path) {
 }
 
 int add_next(const std::string& path) {
-  const auto replaced = replace_private_file(path, line_of(access::new_secret()) + "\n" + text_of(path));
+  const auto replaced = rewrite_private_file(path, line_of(access::new_secret()) + "\n" + text_of(path));
   if (!replaced) return not_done(replaced.error().what);
   return print(
       path +
@@ -121,7 +121,7 @@ int drop_old(const Options& options, const access::Keyring& keyring) {
   if (shown != 0) return shown;
   const std::string why = why_unconfirmed(options, all_of_them, "the number of members, if all are yours");
   if (!why.empty()) return not_done(why);
-  if (const auto replaced = replace_private_file(path, text); !replaced)
+  if (const auto replaced = rewrite_private_file(path, text); !replaced)
     return not_done(replaced.error().what);
   return print(path +
                " has only the newest secret now. Copy it to each machine: within ten seconds the node there "

@@ -4,6 +4,7 @@ import concurrent.futures
 import hashlib
 import json
 import os
+import stat
 import subprocess
 import time
 from typing import Any
@@ -80,6 +81,17 @@ class TerminalLogins(LoginsTest):
         result = json.loads(self.person("bench", "--duration", "0.2", "--warm-up", "0", "--json"))
         self.assertGreater(result["acknowledged"], 0)
         self.assertEqual((2, []), (self.issued, list(self.saved.glob("*.new"))))
+
+    def test_become_private_files_when_they_are_renewed(self) -> None:
+        self.start()
+        self.log_in()
+        self.age_login()
+        [file] = self.saved.glob("*.json")
+        target = file.rename(file.with_suffix(".elsewhere"))
+        target.chmod(0o644)
+        file.symlink_to(target)
+        self.person("members")
+        self.assertEqual((2, "-rw-------"), (self.issued, stat.filemode(file.lstat().st_mode)))
 
     def test_are_refreshed_once_for_many_commands_and_by_any_member(self) -> None:
         self.start(3)

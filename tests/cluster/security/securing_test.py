@@ -2,6 +2,7 @@
 import os
 import re
 import shutil
+import subprocess
 from unittest import mock
 
 from case import ClusterTest
@@ -165,3 +166,15 @@ class ProgramThatRuns(ClusterTest):
         token.write_text("")
         node.start()
         both_append(6)
+
+
+class SecretInAPipe(ClusterTest):
+    def test_cannot_get_a_next_one(self):
+        # A link like /dev/stdin was once replaced by a file with the new secret.
+        access = Access(self.addCleanup)
+        link = access.folder / "stdin"
+        link.symlink_to("/proc/self/fd/0")
+        done = subprocess.run([self.cluster.program("bellwetherctl"), "secret", link, "--next"], timeout=60,
+                              input=access.secret.read_text(), capture_output=True, text=True)
+        self.assertEqual((1, True), (done.returncode, link.is_symlink()))
+        self.assertIn("not a regular file", done.stderr)
