@@ -1,6 +1,6 @@
-// Parses two Protobuf files, compares them, and decodes a value with the first. Lines of "%%" separate the three parts, and the
-// first file may import the second as "other.proto". A file that begins with a line feed, the tag of its name, is also tried as
-// a descriptor, so that the fuzzer need not find base64.
+// Parses two Protobuf files, compares them, and decodes a value with the first. Lines of "%%" separate the
+// three parts, and the first file may import the second as "other.proto". A file that begins with a line
+// feed, the tag of its name, is also tried as a descriptor, so that the fuzzer need not find base64.
 #include <algorithm>
 #include <nlohmann/json.hpp>
 #include <string>

@@ -26,7 +26,8 @@ struct DeclaredFile {
   std::string_view declarations;
 };
 
-// The names in confluent/meta.proto enter the canonical form of a file that uses its options, so they must not change.
+// The names in confluent/meta.proto enter the canonical form of a file that uses its options, so they must
+// not change.
 constexpr DeclaredFile declared_files[] = {
     {confluent_meta_path, "confluent", R"(
       import "google/protobuf/descriptor.proto";
@@ -101,8 +102,8 @@ constexpr DeclaredFile declared_files[] = {
      "message TimeOfDay { int32 hours = 1; int32 minutes = 2; int32 seconds = 3; int32 nanos = 4; }"},
 };
 
-// A search of the generated pool by path would also find the node's own messages, and a static link would leave out the files
-// that no code names.
+// A search of the generated pool by path would also find the node's own messages, and a static link would
+// leave out the files that no code names.
 const pb::FileDescriptor* library_file(std::string_view path) {
   for (const pb::Descriptor* type :
        {pb::Any::descriptor(), pb::Api::descriptor(), pb::FileDescriptorProto::descriptor(),

@@ -1,4 +1,5 @@
-// schema/protobuf/built_in.hpp: the files that a schema may import without a reference, because clients do not upload them (SR10).
+// schema/protobuf/built_in.hpp: the files that a schema may import without a reference, because clients do
+// not upload them (SR10).
 // Threads: no state.
 #pragma once
 

@@ -94,7 +94,8 @@ class CanonicalWriter {
     line("end");
   }
 
-  // The `end` of a message's range is one past its last number, whereas that of an enum's range is its last number.
+  // The `end` of a message's range is one past its last number, whereas that of an enum's range is its last
+  // number.
   template <typename Range>
   void write_ranges(const std::string& keyword, const pb::RepeatedPtrField<Range>& ranges, int past_last) {
     std::map<int, const Range*> sorted;

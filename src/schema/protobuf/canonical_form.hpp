@@ -1,9 +1,10 @@
-// schema/protobuf/canonical_form.hpp: the text that identifies a Protobuf file (SR10). It is a stored format (SR4), so we write
-// it ourselves: libprotobuf's encodings may change with its version.
+// schema/protobuf/canonical_form.hpp: the text that identifies a Protobuf file (SR10). It is a stored format
+// (SR4), so we write it ourselves: libprotobuf's encodings may change with its version.
 //
-// Each line is one declaration. Messages, enums, their values, services and methods keep their order. Imports, fields, oneofs,
-// extensions, ranges, reserved names and options are sorted. Left out are the file's name, comments, default JSON names, and a
-// plain import of confluent/meta.proto, whose options work without it.
+// Each line is one declaration. Messages, enums, their values, services and methods keep their order.
+// Imports, fields, oneofs, extensions, ranges, reserved names and options are sorted. Left out are the file's
+// name, comments, default JSON names, and a plain import of confluent/meta.proto, whose options work without
+// it.
 // Threads: no state.
 #pragma once
 

@@ -88,8 +88,8 @@ std::string described_field(const pb::FieldDescriptor& field) {
   return full_name_of(field) + " (field " + std::to_string(field.number()) + ")";
 }
 
-// The pairs of messages wait in a queue, so a long chain of types needs no stack. Each pair is compared once, which ends
-// recursion (SR8).
+// The pairs of messages wait in a queue, so a long chain of types needs no stack. Each pair is compared once,
+// which ends recursion (SR8).
 class FileComparison {
  public:
   Result<std::vector<std::string>> run(FilePair files) {
@@ -179,7 +179,8 @@ class FileComparison {
            " has this field in the writer, and not in the reader; keep the field in the oneof");
   }
 
-  // The writer may set a plain field together with any other, and the reader's oneof would keep only one of them.
+  // The writer may set a plain field together with any other, and the reader's oneof would keep only one of
+  // them.
   void check_moves_into(const pb::OneofDescriptor& oneof, const pb::Descriptor& writer) {
     int old_fields = 0;
     const pb::FieldDescriptor* moved = nullptr;

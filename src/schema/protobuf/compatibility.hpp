@@ -1,4 +1,5 @@
-// schema/protobuf/compatibility.hpp: decides whether one Protobuf file can read the messages of another (SR10).
+// schema/protobuf/compatibility.hpp: decides whether one Protobuf file can read the messages of another
+// (SR10).
 // Threads: no state.
 #pragma once
 

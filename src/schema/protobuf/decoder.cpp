@@ -34,8 +34,8 @@ Result<const pb::Descriptor*> read_message_type(const pb::FileDescriptor& file, 
   return type;
 }
 
-// Returns the last value of a singular scalar field, or its zero. A schema may declare a well-known name with other fields, so
-// this returns nullopt if the type has no such field.
+// Returns the last value of a singular scalar field, or its zero. A schema may declare a well-known name with
+// other fields, so this returns nullopt if the type has no such field.
 template <typename Value>
 std::optional<Value> part_of(const pb::Descriptor& type, const MessageFields& fields, int number) {
   const pb::FieldDescriptor* field = type.FindFieldByNumber(number);

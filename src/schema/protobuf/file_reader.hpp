@@ -1,5 +1,5 @@
-// schema/protobuf/file_reader.hpp: turns a text or a descriptor in base64 into a descriptor that is within the limits, and
-// whose messages have the positions that values refer to (SR10).
+// schema/protobuf/file_reader.hpp: turns a text or a descriptor in base64 into a descriptor that is within
+// the limits, and whose messages have the positions that values refer to (SR10).
 // Threads: no state.
 #pragma once
 
@@ -16,8 +16,8 @@ struct UnbuiltFile {
   bool is_text = false;
 };
 
-// The entry types of a text's map<,> fields follow the other nested messages, because Java counts only the messages that the
-// text spells out.
+// The entry types of a text's map<,> fields follow the other nested messages, because Java counts only the
+// messages that the text spells out.
 Result<UnbuiltFile> read_file(std::string_view source, SchemaTotals& totals);
 
 // Moves the entry types of maps after the other nested messages. Returns false if they were there already.

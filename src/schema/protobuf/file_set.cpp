@@ -60,7 +60,8 @@ class FileSet {
       if (!pool_->BuildFileCollectingErrors(file, &error)) return invalid(place + error.text);
       return {};
     } catch (const std::exception& error) {
-      // A failed check within the library throws. The destructor of the half-built pool would fail another check, and abort.
+      // A failed check within the library throws. The destructor of the half-built pool would fail another
+      // check, and abort.
       [[maybe_unused]] const pb::DescriptorPool* abandoned = pool_.release();
       return invalid(place + "libprotobuf cannot build the file: " + excerpt(error.what()));
     }

@@ -17,10 +17,11 @@ struct BuiltFile {
   const pb::FileDescriptor* file = nullptr;
 };
 
-// The file's options have been detached, and `totals` includes the file. It gets a name, since clients disagree about its own.
+// The file's options have been detached, and `totals` includes the file. It gets a name, since clients
+// disagree about its own.
 //
-// A reference takes precedence over a built-in file: older Python clients upload google/protobuf/* too. The pool has only the
-// files that are imported, so that such an upload does not collide with its built-in twin.
+// A reference takes precedence over a built-in file: older Python clients upload google/protobuf/* too. The
+// pool has only the files that are imported, so that such an upload does not collide with its built-in twin.
 Result<BuiltFile> build_with_imports(pb::FileDescriptorProto& file, std::span<const Import> imports,
                                      SchemaTotals totals);
 

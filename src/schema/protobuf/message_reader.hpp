@@ -1,5 +1,5 @@
-// schema/protobuf/message_reader.hpp: reads one level of an encoded message, and keeps the values that a deserializer
-// would keep. Both the decoder and the options use it.
+// schema/protobuf/message_reader.hpp: reads one level of an encoded message, and keeps the values that a
+// deserializer would keep. Both the decoder and the options use it.
 // Source:  https://protobuf.dev/programming-guides/encoding/
 // Threads: no state.
 #pragma once
@@ -27,15 +27,16 @@ struct FieldValue {
   std::string_view bytes = {};
 };
 
-// These are all values of one field. Of a singular scalar the last one counts, and those of a singular message are merged.
+// These are all values of one field. Of a singular scalar the last one counts, and those of a singular
+// message are merged.
 using FieldValues = std::span<const FieldValue>;
 
 // An enum's value is its number.
 using Scalar = std::variant<bool, std::int64_t, std::uint64_t, float, double, std::string_view>;
 
 struct MessageFields {
-  // The values are sorted by field number, and packed ones are separate. They lack unknown fields, the undeclared numbers of
-  // closed enums, and the replaced members of a oneof.
+  // The values are sorted by field number, and packed ones are separate. They lack unknown fields, the
+  // undeclared numbers of closed enums, and the replaced members of a oneof.
   std::vector<FieldValue> values;
   // After an error, `values` has those that came before it.
   std::optional<std::string> error;

@@ -1,4 +1,5 @@
-// schema/protobuf/option_encoder.hpp: encodes the options of a text as a compiler does, so that they equal those of a descriptor.
+// schema/protobuf/option_encoder.hpp: encodes the options of a text as a compiler does, so that they equal
+// those of a descriptor.
 // Source:  https://protobuf.dev/reference/protobuf/textformat-spec/ for the values in braces.
 // Threads: no state.
 #pragma once
@@ -12,7 +13,8 @@
 
 namespace bellwether::schema::protobuf {
 
-// Appends the statements of one element to its `wire`. If the budget is exhausted, an error's cause is meaningless.
+// Appends the statements of one element to its `wire`. If the budget is exhausted, an error's cause is
+// meaningless.
 Result<void> encode_options(RawOptions& options, const OptionTypes& types, const std::string& scope,
                             WalkBudget& budget);
 

@@ -12,8 +12,9 @@
 namespace bellwether::schema::protobuf {
 namespace {
 
-// These are the names and numbers of descriptor.proto's options for proto2 and proto3. They enter the canonical form. An option
-// that is missing here is dropped from a descriptor, so one that is added later has to get source retention.
+// These are the names and numbers of descriptor.proto's options for proto2 and proto3. They enter the
+// canonical form. An option that is missing here is dropped from a descriptor, so one that is added later has
+// to get source retention.
 constexpr std::string_view standard_options = R"(
   syntax = "proto2";
   package standard;

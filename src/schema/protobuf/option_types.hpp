@@ -9,8 +9,8 @@
 
 namespace bellwether::schema::protobuf {
 
-// The standard options come from a table of our own. The custom ones come from the schema's pool, or from confluent/meta.proto,
-// which needs no import (SR10). Each function returns null if it finds nothing.
+// The standard options come from a table of our own. The custom ones come from the schema's pool, or from
+// confluent/meta.proto, which needs no import (SR10). Each function returns null if it finds nothing.
 class OptionTypes {
  public:
   // `kind` is the library's type for the options of one kind of element, such as FieldOptions.
@@ -25,7 +25,8 @@ class OptionTypes {
  private:
   const pb::DescriptorPool& pool_;
   const pb::Descriptor* standard_;
-  // These two are the type that custom options extend, in the schema's pool and in that of confluent/meta.proto.
+  // These two are the type that custom options extend, in the schema's pool and in that of
+  // confluent/meta.proto.
   const pb::Descriptor* extended_;
   const pb::Descriptor* extended_by_meta_;
 };

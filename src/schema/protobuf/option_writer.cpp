@@ -98,7 +98,8 @@ class OptionWriter {
     return items.empty() ? "{}" : "{ " + join(items) + " }";
   }
 
-  // A short value may have a long name, so the text costs steps too. Returns false if the budget is exhausted.
+  // A short value may have a long name, so the text costs steps too. Returns false if the budget is
+  // exhausted.
   bool add(std::vector<std::string>& items, std::string item) {
     constexpr std::size_t bytes_per_step = 8;
     items.push_back(std::move(item));

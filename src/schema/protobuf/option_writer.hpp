@@ -1,5 +1,5 @@
-// schema/protobuf/option_writer.hpp: writes encoded options as text, in the same way however they were encoded. The text enters
-// the canonical form, so it is a stored format.
+// schema/protobuf/option_writer.hpp: writes encoded options as text, in the same way however they were
+// encoded. The text enters the canonical form, so it is a stored format.
 // Threads: no state.
 #pragma once
 
@@ -13,8 +13,9 @@
 
 namespace bellwether::schema::protobuf {
 
-// Returns each option as `name = value`, sorted by number. Left out are undeclared options, which no text can express, and
-// those with source retention, which the descriptors in generated code lack. The result is incomplete if the budget is exhausted.
+// Returns each option as `name = value`, sorted by number. Left out are undeclared options, which no text can
+// express, and those with source retention, which the descriptors in generated code lack. The result is
+// incomplete if the budget is exhausted.
 Result<std::vector<std::string>> write_options(std::string_view wire, const OptionTypes& types,
                                                WalkBudget& budget);
 

@@ -68,7 +68,8 @@ Result<CompiledFile> compile(const std::string& source, std::span<const Import> 
                       .descriptor = resolved.proto().SerializePartialAsString()};
 }
 
-// The registry stores only the text, so it must never accept a schema whose text it cannot parse to the same schema.
+// The registry stores only the text, so it must never accept a schema whose text it cannot parse to the same
+// schema.
 Result<CompiledFile> compile_printed_text(CompiledFile first, std::span<const Import> imports) {
   first.built = {};
   std::size_t bytes = first.text.size();

@@ -15,8 +15,8 @@ using FieldProto = pb::FieldDescriptorProto;
 using FieldProtos = pb::RepeatedPtrField<FieldProto>;
 using MessageProtos = pb::RepeatedPtrField<pb::DescriptorProto>;
 
-// These are the messages that a file or a message declares. A group declares its type where its field stands, so the printer
-// has to interleave the fields and the messages.
+// These are the messages that a file or a message declares. A group declares its type where its field stands,
+// so the printer has to interleave the fields and the messages.
 struct DeclaredMessages {
   DeclaredMessages(const MessageProtos& declared, const FieldProtos& extensions, std::string full_name)
       : messages(declared), scope(std::move(full_name)) {
@@ -191,8 +191,8 @@ class FilePrinter {
     return " [" + join(options, ", ", [this](const std::string& option) { return unshadowed(option); }) + "]";
   }
 
-  // In the package io.confluent, compilers take (confluent.field_meta) for a name of that package. Other names get no leading
-  // dot, because Java compares them as they are written.
+  // In the package io.confluent, compilers take (confluent.field_meta) for a name of that package. Other
+  // names get no leading dot, because Java compares them as they are written.
   std::string unshadowed(const std::string& option) const {
     if (!option.starts_with('(')) return option;
     const std::string first_component = option.substr(1, option.find_first_of(".)") - 1);

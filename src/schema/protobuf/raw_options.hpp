@@ -1,7 +1,7 @@
 // schema/protobuf/raw_options.hpp: takes the options out of a descriptor before libprotobuf builds it.
 //
-// We interpret options ourselves. The library's interpreter takes quadratic time and memory, and knows only the standard
-// options of its own version, whereas the canonical form has to be the same with every version.
+// We interpret options ourselves. The library's interpreter takes quadratic time and memory, and knows only
+// the standard options of its own version, whereas the canonical form has to be the same with every version.
 // Threads: no state.
 #pragma once
 

@@ -1,5 +1,5 @@
-// schema/protobuf/resolved_file.hpp: a built file with full type names and interpreted options. The canonical form, the printed
-// text and the serialized descriptor all come from it.
+// schema/protobuf/resolved_file.hpp: a built file with full type names and interpreted options. The canonical
+// form, the printed text and the serialized descriptor all come from it.
 // Threads: one.
 #pragma once
 

@@ -28,10 +28,7 @@ class TextScan {
       if (tokens_.current().type == pb::io::Tokenizer::TYPE_SYMBOL) follow_brackets(text().front());
       // The parser copies the options of `extensions 1, 2 [...]` for each further range.
       if (statement_.keyword == "extensions" && statement_.has_options) {
-        declarations_ += statement_.ranges * (1 + text().size() / 64);
-      }
-      if (declarations_ > declarations_max) {
-        refuse("the file has more than " + std::to_string(declarations_max) + " declarations");
+        count(statement_.ranges * (1 + text().size() / 64));
       }
     }
   }
@@ -71,13 +68,21 @@ class TextScan {
     const bool is_block = text() == "{" && previous() != "=";
     const bool is_option_part =
         text() == "." && !is_in_parentheses_ && (statement_.has_options || statement_.keyword == "option");
-    if (text() == ";" || (text() == "," && !is_in('>')) || text() == "[" || is_block || is_option_part) {
-      ++declarations_;
-    }
+    if (text() == ";" || text() == "," || text() == "[" || text() == "<" || is_block || is_option_part)
+      count(1);
     if (text() == ";" || text() == "}" || is_block) statement_ = {};
   }
 
-  // The parser invents a oneof for each optional field, and takes cubic time to find distinct names for equal fields.
+  // The parser records the path from the file to each part of a declaration, so a nested one costs more.
+  void count(std::size_t declarations) {
+    declarations_ += declarations * (1 + brackets_.size() / 3);
+    if (declarations_ <= declarations_max) return;
+    refuse("the file has more than " + std::to_string(declarations_max) +
+           " declarations, where deeply nested ones count several times");
+  }
+
+  // The parser invents a oneof for each optional field, and takes cubic time to find distinct names for equal
+  // fields.
   void add_optional_field() {
     const std::string name = statement_.is_group ? ascii::lower_case(previous()) : previous();
     if (!brackets_.back().optional_fields.insert(name).second) {

@@ -1,5 +1,6 @@
-// schema/protobuf/text_limits.hpp: scans the text of a file for what would exhaust the stack, the memory or the time of
-// libprotobuf's parser (SR12). The parser has to stop at its first error, since the scan understands only valid text.
+// schema/protobuf/text_limits.hpp: scans the text of a file for what would exhaust the stack, the memory or
+// the time of libprotobuf's parser (SR12). The parser has to stop at its first error, since the scan
+// understands only valid text.
 // Threads: no state.
 #pragma once
 

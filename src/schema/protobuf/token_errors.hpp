@@ -21,8 +21,9 @@ struct SyntaxError {
   }
 };
 
-// This collector throws a SyntaxError, because the parser has no other way to stop. After an error it would go on with
-// half-read declarations, which escape the checks of text_limits.hpp: a run of `optional;` takes cubic time.
+// This collector throws a SyntaxError, because the parser has no other way to stop. After an error it would
+// go on with half-read declarations, which escape the checks of text_limits.hpp: a run of `optional;` takes
+// cubic time.
 class TokenErrors final : public pb::io::ErrorCollector {
  public:
 #if BELLWETHER_PROTOBUF_HAS_ABSEIL

@@ -1,5 +1,5 @@
-// Parses the schemas of the tests, and stands in for the clients. Their descriptors and values come from libprotobuf's own
-// compiler and encoder, which share nothing with our options and our decoder.
+// Parses the schemas of the tests, and stands in for the clients. Their descriptors and values come from
+// libprotobuf's own compiler and encoder, which share nothing with our options and our decoder.
 #pragma once
 
 #include <gmock/gmock.h>

@@ -88,7 +88,8 @@ TEST(ProtobufImports, AnImportIsTextOrADescriptorWithAnyName) {
   EXPECT_EQ(refusal_of(user_of("default", "a.Inner"), {{"default", inner}}), "accepted");
 }
 
-// confluent-kafka for Python did so by default in its older releases, and still does with skip.known.types=False.
+// confluent-kafka for Python did so by default in its older releases, and still does with
+// skip.known.types=False.
 TEST(ProtobufImports, AClientMayUploadWellKnownFiles) {
   const Imports imports = {
       {"google/protobuf/timestamp.proto", parsed(uploaded(*pb::Timestamp::descriptor()->file()))->text()},

@@ -84,6 +84,7 @@ TEST(ProtobufLimits, DeclarationsAreCountedBeforeTheParserStoresThem) {
   EXPECT_THAT(refusal_of("message M { reserved 1" + repeated(",1", 100'000) + "; }"), HasSubstr(too_many));
   EXPECT_THAT(refusal_of(repeated("option a" + repeated(".a", 31) + "=1;", 4000)), HasSubstr(too_many));
   EXPECT_THAT(refusal_of(to_base64("\x0a\x01x" + repeated({"\x3a\0", 2}, 100'000))), HasSubstr(too_many));
+  EXPECT_THAT(refusal_of(repeated("message M {", 30) + repeated("option a=1;", 10'000)), HasSubstr(too_many));
   // The parser would copy the option for each range.
   EXPECT_THAT(refusal_of("message M { extensions " + numbered("#,", 999) + "1000 [x = '" +
                          std::string(400'000, 'x') + "']; }"),

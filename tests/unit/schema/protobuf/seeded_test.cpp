@@ -145,7 +145,8 @@ TEST(ProtobufSeeded, ADamagedFileIsRefusedOrStillRoundTrips) {
   EXPECT_GT(refused, 100);
 }
 
-// The library's parser is the judge. Our JSON of a damaged value has to equal our JSON of the library's tidy encoding of it.
+// The library's parser is the judge. Our JSON of a damaged value has to equal our JSON of the library's tidy
+// encoding of it.
 TEST(ProtobufSeeded, DamagedValuesDecodeAsTheLibraryReadsThem) {
   const std::string text = proto2(R"(message M {
     optional int32 a = 1; repeated sint32 b = 2 [packed = true]; optional M m = 3; map<int32, M> map = 4;
