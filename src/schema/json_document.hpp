@@ -1,4 +1,4 @@
-// schema/json_document.hpp: parses the JSON text of an Avro schema or a JSON Schema, after checking its nesting.
+// schema/json_document.hpp: parses the JSON text of an Avro schema or a request, after checking its nesting.
 #pragma once
 
 #include <nlohmann/json_fwd.hpp>

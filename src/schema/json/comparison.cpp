@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <bit>
-#include <type_traits>
 
 #include "schema/json/keyword_rules.hpp"
 
@@ -16,12 +15,6 @@ Verdicts::Key key_of(const Conjunction& writer, const Goal& goal) {
   Verdicts::Key key{address_of(&goal), writer.types, address_of(writer.value)};
   for (const Node* part : writer.parts) key.push_back(address_of(part));
   for (const Union* alternatives : writer.unions) key.push_back(address_of(alternatives));
-  // The choices matter only to a `oneOf` of the reader. Without them, all nullable uses of a definition share
-  // one verdict.
-  if constexpr (std::is_same_v<Goal, Union>) {
-    for (const auto& [alternatives, index] : writer.choices)
-      key.push_back(address_of(&alternatives->branches[index]));
-  }
   return key;
 }
 
@@ -45,9 +38,7 @@ Problems Comparison::meet_in_each_branch(const Conjunction& writer, const Goal& 
   }
   const Union& split = *writer.unions.front();
   rest.unions.assign(writer.unions.begin() + 1, writer.unions.end());
-  if (split.is_exclusive) rest.choices.emplace_back(&split, 0);
   for (std::size_t i = 0; i < split.branches.size() && !budget_.is_exhausted(); ++i) {
-    if (split.is_exclusive) rest.choices.back().second = i;
     Problems problems = meet(conjunctions_.extended(rest, {&split.branches[i], 1}), goal);
     if (!problems.is_empty()) return problems;
   }
@@ -85,9 +76,6 @@ Problems Comparison::prove(const Conjunction& writer, const Union& goal) {
   for (const Union* alternatives : writer.unions) {
     if (sameness_.are_same(*alternatives, goal)) return {};
   }
-  for (const auto& choice : writer.choices) {
-    if (sameness_.are_same(*choice.first, goal)) return {};
-  }
   if (!writer.unions.empty()) return meet_in_each_branch(writer, goal);
   if (std::has_single_bit(writer.types)) return fit_some_branch(writer, goal);
   Conjunction of_one_type = writer;
@@ -99,7 +87,8 @@ Problems Comparison::prove(const Conjunction& writer, const Union& goal) {
   return {};
 }
 
-// The writer has one type and no unions.
+// The writer has one type and no unions. Branches of a `oneOf` may overlap, as they do in a list of open event types, to
+// which users add further types (SR11).
 Problems Comparison::fit_some_branch(const Conjunction& writer, const Union& goal) {
   const std::vector<Tag> tags = conjunctions_.tags_of(writer);
   const std::size_t first = next_branches_[{&goal, writer.types}];
@@ -109,7 +98,6 @@ Problems Comparison::fit_some_branch(const Conjunction& writer, const Union& goa
     const std::size_t index = (first + tried) % goal.branches.size();
     if (!may_fit(writer, tags, *goal.branches[index])) continue;
     Problems problems = meet_all_goals(writer, *goal.branches[index]);
-    if (problems.is_empty() && goal.is_exclusive) problems = avoid_other_branches(writer, tags, goal, index);
     if (problems.is_empty()) {
       next_branches_[{&goal, writer.types}] = index + 1;
       return {};
@@ -138,41 +126,12 @@ Problems Comparison::fit_each_value(Conjunction writer, const std::vector<const 
   return {};
 }
 
-// A `oneOf` refuses a value that fits two branches.
-Problems Comparison::avoid_other_branches(const Conjunction& writer, const std::vector<Tag>& tags,
-                                          const Union& goal, std::size_t chosen) {
-  for (std::size_t index = 0; index < goal.branches.size() && !budget_.is_exhausted(); ++index) {
-    const Node& branch = *goal.branches[index];
-    if (index == chosen || !may_fit(writer, tags, branch) || never_fits(writer, branch, index)) continue;
-    return Problem{Cause::overlapping_branch, branch.source ? branch.source : goal.source};
-  }
-  return {};
-}
-
 // This is the cheap test, which tells most branches apart.
 bool Comparison::may_fit(const Conjunction& writer, const std::vector<Tag>& tags, const Node& branch) {
   const Conjunction& demands = conjunctions_.of(branch);
   const auto is_refused = [&](const Tag& tag) { return conjunctions_.refuses(demands, tag); };
   return budget_.spend() && (writer.types & demands.types) != 0 &&
          std::none_of(tags.begin(), tags.end(), is_refused);
-}
-
-// Either no value satisfies both the writer and the branch, or all that do fit a branch which the writer's
-// own `oneOf` excludes.
-bool Comparison::never_fits(const Conjunction& writer, const Node& branch, std::size_t index) {
-  const Node* const added = &branch;
-  Conjunction both = conjunctions_.extended(writer, {&added, 1});
-  both.choices.clear();
-  if (meet(both, nothing()).is_empty()) return true;
-  for (const auto& [alternatives, chosen] : writer.choices) {
-    const std::vector<const Node*>& branches = alternatives->branches;
-    // The likeliest branch is the one at the same index.
-    for (std::size_t tried = 0; tried < branches.size() && budget_.spend(); ++tried) {
-      const std::size_t other = (index + tried) % branches.size();
-      if (other != chosen && meet_all_goals(both, *branches[other]).is_empty()) return true;
-    }
-  }
-  return false;
 }
 
 }  // namespace bellwether::schema::json

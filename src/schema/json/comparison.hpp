@@ -45,10 +45,7 @@ class Comparison {
 
   Problems fit_some_branch(const Conjunction& writer, const Union& goal);
   Problems fit_each_value(Conjunction writer, const std::vector<const Value*>& values, const Union& goal);
-  Problems avoid_other_branches(const Conjunction& writer, const std::vector<Tag>& tags, const Union& goal,
-                                std::size_t chosen);
   bool may_fit(const Conjunction& writer, const std::vector<Tag>& tags, const Node& branch);
-  bool never_fits(const Conjunction& writer, const Node& branch, std::size_t index);
 
   WalkBudget budget_;
   Conjunctions conjunctions_{budget_};

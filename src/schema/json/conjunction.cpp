@@ -83,7 +83,6 @@ Conjunction Conjunctions::extended(Conjunction conjunction, std::span<const Node
   }
   remove_repetitions(conjunction.parts);
   remove_repetitions(conjunction.unions);
-  remove_repetitions(conjunction.choices);
   return conjunction;
 }
 

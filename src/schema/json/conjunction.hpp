@@ -5,7 +5,6 @@
 #include <optional>
 #include <span>
 #include <unordered_map>
-#include <utility>
 #include <vector>
 
 #include "schema/json/node.hpp"
@@ -18,13 +17,11 @@ struct Conjunction {
   std::vector<const Node*> parts = {};
   // The value fits some branch of each of these unions.
   std::vector<const Union*> unions = {};
-  // In each of these `oneOf`s, the value fits the branch with that index and no other.
-  std::vector<std::pair<const Union*, std::size_t>> choices = {};
   Types types = type::any;
   // This is set while the values of an enum are compared one by one.
   const Value* value = nullptr;
 
-  std::size_t size() const { return parts.size() + unions.size() + choices.size(); }
+  std::size_t size() const { return parts.size() + unions.size(); }
 };
 
 // A tag is a property with one possible value, by which the branches of a union are commonly told apart. It

@@ -42,15 +42,11 @@ std::string cause_and_remedy(const Problem& problem) {
     case Cause::refused_item:
       return "the writer allows more items than the reader; allow the same positions in both";
     case Cause::missing_branch:
-      return "the writer allows " +
-             (problem.value ? "an object whose " + quoted + " is " + value : "a value of the type " + name) +
-             " that fits no branch of the reader; keep a branch for it";
-    case Cause::overlapping_branch:
       break;
   }
-  return "a value of the writer may fit this branch and another one, which oneOf refuses; use anyOf, or give "
-         "each "
-         "branch a required property with a const of its own";
+  return "the writer allows " +
+         (problem.value ? "an object whose " + quoted + " is " + value : "a value of the type " + name) +
+         " that fits no branch of the reader; keep a branch for it";
 }
 
 }  // namespace

@@ -26,7 +26,6 @@ enum class Cause : std::uint8_t {
   closed_object,
   refused_item,
   missing_branch,
-  overlapping_branch,
 };
 
 struct Problem {

@@ -165,20 +165,19 @@ TEST(JsonSchemaCompatibility, EachBranchOfTheWriterFitsSomeBranchOfTheReader) {
   expect_verdicts({{"{'enum':[1,5]}", "{'anyOf':[{'maximum':1},{'minimum':9}]}", "the value 5"}});
 }
 
-TEST(JsonSchemaCompatibility, NoValueMayFitTwoBranchesOfTheReadersOneOf) {
+TEST(JsonSchemaCompatibility, TheBranchesOfTheReadersOneOfMayOverlap) {
   const std::string a = "{" + closed + "'properties':{'a':{}}}";
   const std::string b = "{" + closed + "'properties':{'b':{}}}";
-  const std::string overlap = "which oneOf refuses";
-  expect_verdicts({
-      {"{'type':'integer'}", "{'oneOf':[{'type':'integer'},{'type':'number'}]}", overlap},
-      {"{'const':1}", "{'oneOf':[{'const':1},{'const':1},{'const':2}]}", "oneOf refuses it"},
-      {"{'anyOf':[" + a + "," + b + "]}", "{'oneOf':[" + a + "," + b + "]}", overlap},
+  expect_only_loosening({
       {"{'oneOf':[{'required':['a']},{'required':['b']}]}",
-       "{'oneOf':[{'required':['a']},{'required':['b']},{'required':['c']}]}", overlap},
+       "{'oneOf':[{'required':['a']},{'required':['b']},{'required':['c']}]}", "fits no branch"},
+  });
+  expect_verdicts({
+      {"{'type':'integer'}", "{'oneOf':[{'type':'integer'},{'type':'number'}]}", compatible},
+      {"{'anyOf':[" + a + "," + b + "]}", "{'oneOf':[" + a + "," + b + "]}", compatible},
       {"{'type':'integer','maximum':0}", "{'oneOf':[{'maximum':0},{'exclusiveMinimum':0}]}", compatible},
       {"{" + closed + "'properties':{'a':{}},'required':['a']}",
        "{'oneOf':[{'required':['a']},{'required':['b']}]}", compatible},
-      // The empty object fits all branches, but the writer has refused it too.
       {"{'oneOf':[" + a + "," + b + "]}",
        "{'oneOf':[{" + closed + "'properties':{'c':{}}}," + b + "," + a + "]}", compatible},
       {"{'oneOf':[" + a + "," + b + "]}",

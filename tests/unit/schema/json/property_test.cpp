@@ -135,8 +135,8 @@ bool satisfies(const Value& value, const Value& keyword, const Value& root) {
     return value.kind != Kind::object || value.find(keyword.children[0].text) != nullptr;
   if (name == "not") return !accepts(keyword);
   if (name == "allOf") return count(accepts) == keyword.children.size();
-  if (name == "anyOf") return count(accepts) > 0;
-  return name != "oneOf" || count(accepts) == 1;
+  // SR11 compares a `oneOf` as if its branches could overlap.
+  return (name != "anyOf" && name != "oneOf") || count(accepts) > 0;
 }
 
 bool is_valid(const Value& value, const Value& schema, const Value& root) {
