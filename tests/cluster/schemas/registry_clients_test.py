@@ -16,7 +16,9 @@ ORDERS = ("shop-avro-value", "shop-json-value", "shop-protobuf-value")
 
 
 class ClientCases:
-    """A subclass is also a ClusterTest, and has `permissions` and `command(addresses, access, token)`."""
+    """A subclass is also a ClusterTest, and has `command(addresses, access, token)`."""
+    permissions: tuple[str, ...]
+    skips_a_dead_url_at_once: bool
 
     def start(self, addresses: list[str], access: Access | None = None, token: str = "") -> Program:
         client = Program(self.cluster, self.command(addresses, access, token))
@@ -47,8 +49,8 @@ class ClientCases:
         self.finish(self.start([address]), Registry(f"http://{address}"))
 
     def test_work_through_kills_of_the_leader(self) -> None:
-        """The clients try their URLs in order. So the first kill hits the member that they use, and the second one
-        only the member to which it forwards."""
+        """The clients try their URLs in order. The first kill hits the member that they use, and the second one only
+        the member to which it forwards."""
         nodes = self.cluster.start(3)
         self.cluster.wait_until_whole(3)
         client = self.start([node.address for node in nodes])
@@ -56,7 +58,9 @@ class ClientCases:
             self.wait_for_rounds(client, 2)
             leader = self.cluster.wait_for_leader()
             leader.kill()
-            self.wait_for_rounds(client, 2)
+            self.cluster.wait_until_serving()
+            if leader is not nodes[0] or self.skips_a_dead_url_at_once:
+                self.wait_for_rounds(client, 2)
             leader.start()
             self.cluster.wait_until_whole(3)
         self.finish(client, *map(Registry.at, nodes))
@@ -67,13 +71,15 @@ class ClientCases:
         token = access.token("shop", *self.permissions)
         refused = self.start([address], access, access.token("billing", "append=billing", "read=billing"))
         until(lambda: refused.process.poll(), "the client without the permission fails")
-        self.assertIn("shop-avro", refused.stderr.read_text().strip().split("goroutine")[0].splitlines()[-1])
-        self.assertEqual(401, Registry(f"https://{address}", None, access.authority).error_code("GET", "/subjects"))
+        self.assertRegex(refused.stderr.read_text(), "billing.*append.*shop-avro")
+        self.assertEqual(40101, Registry(f"https://{address}", None, access.authority).error_code("GET", "/subjects"))
         self.finish(self.start([address], access, token), Registry(f"https://{address}", token, access.authority))
 
 
 class PythonSerializers(ClientCases, ClusterTest):
     permissions = ("append=shop-", "read=shop-")
+    # Each call retries the first URL for some 4 s, so a round would take over a minute while that member is down.
+    skips_a_dead_url_at_once = False
 
     @classmethod
     def setUpClass(cls) -> None:
@@ -92,6 +98,7 @@ class PythonSerializers(ClientCases, ClusterTest):
 @compiles_go
 class FranzGoRegistryCalls(ClientCases, ClusterTest):
     permissions = ("manage=shop-", "operate")
+    skips_a_dead_url_at_once = True
 
     @classmethod
     def setUpClass(cls) -> None:
