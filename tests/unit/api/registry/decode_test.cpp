@@ -48,8 +48,11 @@ TEST_F(Decode, ABadValueHasItsOwnError) {
 }
 
 TEST_F(Decode, TheCallStopsEarlyAfterAtLeastOneValue) {
-  const SchemaId id = add("a", avro_record("", {avro_field(std::string(500'000, 'n'), "int")})).id();
-  const std::size_t count = decode(std::vector(100, value_of(id, "\2"))).body()["results"].size();
+  const json symbol = {{"type", "enum"}, {"name", "E"}, {"symbols", json::array({std::string(1000, 's')})}};
+  const SchemaId id = add("a", {{"schema", json({{"type", "array"}, {"items", symbol}}).dump()}}).id();
+  // The first two bytes are the count 500, so each value becomes 500 KB of text.
+  const std::string value = value_of(id, "\350\7" + std::string(501, '\0'));
+  const std::size_t count = decode(std::vector(100, value)).body()["results"].size();
   EXPECT_GE(count, 1U);
   EXPECT_LE(count, 9U);
   EXPECT_EQ(decode({}).response->body, R"({"results":[]})");

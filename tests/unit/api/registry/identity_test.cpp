@@ -28,8 +28,8 @@ TEST_F(Identity, FingerprintsAndIdsAreFixed) {
         "9066ee520973c54451c2c9c6d1a46f68bf991da104bd6b213dd952704446d9f2");
   check("key", fixed_key, 581121, "77abc213c7401bc1146e8fd2f3e562f267b57bc811cb6e98659e1b602bf26070");
   check("optional", optional_key, 227798, "6699c51466765196d8184059af38c01299c9948ccdcf99d4b40ad78a4176fa8c");
-  check("protobuf",
-        {{"schemaType", "PROTOBUF"}, {"schema", "syntax = \"proto3\"; message A { int32 a = 1; }"}}, 0, "");
+  const std::string file = "syntax = \"proto3\"; message A { int32 a = 1; }";
+  EXPECT_EQ(add("protobuf", {{"schemaType", "PROTOBUF"}, {"schema", file}}).id(), 955758U);
 }
 
 TEST_F(Identity, TheKeysAndValuesAreFixed) {
