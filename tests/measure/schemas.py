@@ -3,7 +3,7 @@
 
 reads     the rate of reads by id, against stale reads of a key with the same text
 puts      the 99th percentile of a put on three nodes, while one client registers schemas at the limits or has hostile
-          values decoded, against that on the idle cluster
+          values decoded, against that on the idle cluster. A process that only keeps one core busy is the control.
 subjects  the time of a registration with ten times as many subjects"""
 import argparse
 import base64
@@ -77,9 +77,9 @@ def measure_reads(options: argparse.Namespace) -> None:
         registry = Registry.at(node)
         by_id = f"/schemas/ids/{registry.register('orders-value', typical_schema('Order'))}"
         registry.call("PUT", "/v1/kv/order", registry.get(by_id)["schema"].encode())
-        rates = [[read_rate(node, path, options.seconds / 2) for path in (by_id, "/v1/kv/order?stale")]
+        rates = [[read_rate(node, path, options.seconds / 2) / 1000 for path in (by_id, "/v1/kv/order?stale")]
                  for _ in range(options.rounds)]
-    tell_ratio("reads by id and stale reads of a key", *map(list, zip(*rates)), "a second")
+    tell_ratio("reads by id and stale reads of a key", *map(list, zip(*rates)), "thousand a second")
 
 
 def largest(make: Callable[[int], str]) -> str:
@@ -120,6 +120,12 @@ def post_for(seconds: float, address: str, path: str, bodies: list[bytes]) -> in
     return count
 
 
+def spin_for(seconds: float) -> None:
+    end = time.monotonic() + seconds
+    while time.monotonic() < end:
+        pass
+
+
 class Puts(rig.Appends):
     def __init__(self, leader: Node, rate: float) -> None:
         super().__init__(leader, rate, 100)
@@ -148,6 +154,7 @@ def measure_puts(options: argparse.Namespace) -> None:
         p99s, requests = collections.defaultdict(list), collections.Counter()
         for _ in range(options.rounds):
             p99s["idle"].append(rig.p99(puts.during(options.seconds)))
+            p99s["control"].append(rig.p99(puts.beside(process.submit(spin_for, options.seconds).result)))
             for name, (path, bodies) in loads.items():
                 load = process.submit(post_for, options.seconds, leader.address, path,
                                       [json.dumps(body).encode() for body in bodies])
@@ -156,6 +163,7 @@ def measure_puts(options: argparse.Namespace) -> None:
                 if "large-value" in registry.get("/subjects"):
                     registry.call("DELETE", "/subjects/large-value")
                     registry.call("DELETE", "/subjects/large-value?permanent=true")
+    tell_ratio("p99 of a put beside a busy core", p99s["control"], p99s["idle"], "ms")
     for name, count in requests.items():
         tell_ratio(f"p99 of a put beside {count} {name}", p99s[name], p99s["idle"], "ms")
 
