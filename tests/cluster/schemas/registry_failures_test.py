@@ -1,4 +1,4 @@
-"""The schema registry without a leader, after a restore and on a full disk (docs/internals/schema-registry.md)."""
+"""The schema registry without a leader, after a restart or a restore, and on a full disk."""
 import itertools
 import json
 import os
@@ -29,6 +29,17 @@ class RegistryFailures(BackupTest):
         self.assertEqual(ORDER, json.loads(registry.get(f"/schemas/ids/{schema_id}")["schema"]))
         self.assertEqual('{"number":5}', registry.decode([framed(schema_id, zigzag(5))])[0]["json"])
         self.assertRegex(str(registry.error_code("GET", "/schemas/ids/7")), "^503")
+
+    def test_a_restarted_member_serves_its_first_call(self) -> None:
+        """A member listens before it has rejoined, and once responded with 503. franz-go then tries no other URL."""
+        *_, node = self.cluster.start(3)
+        registry = Registry.at(node)
+        path = f"/schemas/ids/{registry.register('orders-value', ORDER)}"
+        for _ in range(3):
+            node.kill()
+            node.start()
+            response = until(lambda: registry.send("GET", path), "the member listens", poll_s=0)
+            self.assertEqual(200, response.status, response.body)
 
     def test_a_restore_keeps_schemas_and_a_lost_one_gets_its_old_id_again(self) -> None:
         """With a counter, the invoice would get the lost id, which clients have cached for the order (SR4)."""
