@@ -1,14 +1,17 @@
 """bellwetherctl import --registry and export --registry (SR15). The other registry is a second cluster with chosen ids,
-or a mock where it needs something that Bellwether does not have."""
+a mock where it needs something that Bellwether does not have, or Apicurio."""
 import json
 import os
+import shutil
 import signal
 import subprocess
+import unittest
 from collections.abc import Callable
 from typing import Any
 from unittest import mock
 
-from case import ClusterTest, programs
+import apicurio
+from case import ClusterTest, programs, thorough
 from closed import Access
 from harness import processes
 from harness.cluster import Cluster
@@ -18,6 +21,7 @@ from mock_registry import CREDENTIALS, MockRegistry
 from payments import PAYMENT, payment, produce
 from registry_calls import Registry, record, schema_request
 from registry_clients import python_with_serializers
+from tail_decode_test import on_terminal
 
 ADDRESS = record("Address", {"name": "city", "type": "string"})
 ORDER = record("Order", {"name": "to", "type": "Address"})
@@ -118,17 +122,50 @@ class SchemaCopy(ClusterTest):
         self.assertEqual(contents_of(source), contents_of(self.registry))
 
     def test_a_consumer_reads_old_messages_by_their_old_ids(self) -> None:
-        python = python_with_serializers()
         source, url = self.start_other()
         put_version(source, "payments-value", 1, 21, {**PAYMENT, "doc": "the first"})
         put_version(source, "payments-value", 2, 22, PAYMENT)
         source.call("DELETE", "/subjects/payments-value/versions/1")
-        produce(self.node, "payments", (None, payment(21, "old", 1)), (None, payment(22, "new", 2)))
         self.copy(url)
-        done = subprocess.run([*python, "-c", CONSUMER, self.node.address], capture_output=True, text=True, timeout=90)
+        self.check_old_payments(21, 22)
+
+    @thorough("it downloads Apicurio, and Java is slow to start")
+    @unittest.skipUnless(shutil.which("java") and shutil.which("mvn"), "tools/setup --all brings Java and Maven")
+    def test_imports_from_apicurio(self) -> None:
+        with apicurio.running() as url:
+            source = Registry(url)
+            ids = [source.register("payments-value", schema) for schema in ({**PAYMENT, "doc": "the first"}, PAYMENT)]
+            source.register("zone-value", ADDRESS)
+            source.register("orders-value", ORDER, "AVRO", [("Address", "zone-value", 1)])
+            source.register("clicks-value", {"$schema": "http://json-schema.org/draft-07/schema#"}, "JSON")
+            source.register("pings-value", 'syntax = "proto3"; message Ping { int32 n = 1; }', "PROTOBUF")
+            source.call("PUT", "/config/orders-value", {"compatibility": "FULL"})
+            out, said = self.copy(url)
+            self.assertEqual((True, ""), (out.startswith("copied 6 versions"), said), out)
+            before = self.revision()
+            self.assertEqual((NOTHING.replace("9", "6"), ""), self.copy(url))
+            self.assertEqual(before, self.revision())
+            for copied in self.registry.get("/schemas"):
+                original = source.get(f"/subjects/{copied['subject']}/versions/{copied['version']}")
+                self.assertEqual(original["id"], copied["id"])
+            # This release of Apicurio has no modes, so it cannot be a destination.
+            self.registry.register("zz-value", '"int"')
+            self.assertIn("PUT /mode/zz-value with 404", self.copy(url, command="export", status=1)[1])
+            self.registry.call("DELETE", "/subjects/zz-value")
+        self.assertEqual([("clicks-value", "JSON", 0), ("orders-value", "AVRO", 1), ("payments-value", "AVRO", 0),
+                          ("pings-value", "PROTOBUF", 0), ("zone-value", "AVRO", 0)],
+                         [(each["subject"], each["schemaType"], len(each.get("references", ())))
+                          for each in self.registry.get("/schemas?latestOnly=true")])
+        self.assertEqual("FULL", self.registry.get("/config/orders-value")["compatibilityLevel"])
+        self.check_old_payments(*ids)
+
+    def check_old_payments(self, first_id: int, second_id: int) -> None:
+        produce(self.node, "payments", (None, payment(first_id, "old", 1)), (None, payment(second_id, "new", 2)))
+        done = subprocess.run([*python_with_serializers(), "-c", CONSUMER, self.node.address], capture_output=True,
+                              text=True, timeout=90)
         self.assertEqual("1 12345678901234567890123.50 old\n2 12345678901234567890123.50 new\n", done.stdout,
                          done.stderr)
-        self.assertEqual(22, self.registry.register("payments-value", PAYMENT))
+        self.assertEqual(second_id, self.registry.register("payments-value", PAYMENT))
 
     def test_export_copies_everything_to_another_registry(self) -> None:
         destination, url = self.start_other()
@@ -213,6 +250,25 @@ class SchemaCopy(ClusterTest):
                 self.copy(url)
         self.assertEqual(schema_id, self.registry.get("/subjects/a-value/versions/1")["id"])
 
+    def test_needs_the_permissions_to_operate_and_manage(self) -> None:
+        fill(self.registry)
+        access, secured = Access(self.addCleanup).use(self.addCleanup), Cluster(programs())
+        self.addCleanup(secured.close)
+        secured.start(1)
+        del os.environ["BELLWETHER_SECRET"]
+        command = ("import", "--registry", f"http://{self.node.address}", "--token")
+        refused = secured.ctl(*command, access.token_file("manager", "manage"))
+        self.assertRegex(refused.stderr.decode(), r"\Abellwetherctl: .*PUT /mode/clicks-value with 403: .*operate.*\n\Z")
+        done = secured.ctl(*command, access.token_file("operator", "operate", "manage"))
+        self.assertEqual(EVERYTHING, done.stdout.decode(), done.stderr)
+
+    def test_shows_its_progress_on_a_terminal(self) -> None:
+        source, url = self.start_other()
+        fill(source)
+        shown = on_terminal(self.cluster.program("bellwetherctl"), "import", "--clusterip", self.node.address,
+                            "--registry", url)
+        self.assertRegex(shown, rb"(?s)reading schemas: \d+ %.*copying schemas: \d+ %.*\r\x1b\[Kcopied 9 versions")
+
     def test_refuses_a_wrong_url_without_repeating_its_password(self) -> None:
         address = self.node.address
         for url, status, words in ((address, 2, "does not begin with http://"), ("", 2, "--registry"),
@@ -262,3 +318,11 @@ class SchemaCopy(ClusterTest):
         self.cluster.wait_until_serving()
         self.copy(url)
         self.assertEqual(contents_of(source), contents_of(self.registry))
+
+    def test_finishes_although_its_member_the_leader_is_killed(self) -> None:
+        source, url = self.start_other()
+        fill(source)
+        survivor = self.cluster.start(2)[-1]
+        self.move_leader(self.node)
+        self.assertEqual((0, ""), self.disturb_import(url, lambda _: self.node.kill(), "--timeout", "30"))
+        self.assertEqual(contents_of(source), contents_of(Registry.at(survivor)))

@@ -13,6 +13,18 @@ from payments import PAYMENT, PAYMENT_START, avro_bytes, payment, produce
 from registry_calls import Registry, framed, record, zigzag
 
 
+def on_terminal(*command: Any) -> bytes:
+    """Runs a command whose output fits into the terminal's buffer, and returns that output."""
+    screen, terminal = pty.openpty()
+    subprocess.run(command, stdout=terminal, stderr=terminal, check=True, timeout=60)
+    os.close(terminal)
+    shown = b""
+    with contextlib.suppress(OSError), open(screen, "rb", buffering=0) as source:
+        while chunk := source.read(4096):
+            shown += chunk
+    return shown
+
+
 class TailDecode(SharedClusterTest):
     size = 1
 
@@ -58,14 +70,8 @@ class TailDecode(SharedClusterTest):
     def test_no_decoded_text_controls_a_terminal(self) -> None:
         note = "\x1b[2J\x9b2J\x7f\r\x07"
         produce(self.leader, "escapes", (None, payment(self.payment_id, note)))
-        screen, terminal = pty.openpty()
-        subprocess.run([self.cluster.program("bellwetherctl"), "tail", "--clusterip", self.leader.address, "--topic",
-                        "escapes", "--decode"], stdout=terminal, check=True, timeout=60)
-        os.close(terminal)
-        shown = b""
-        with contextlib.suppress(OSError), open(screen, "rb", buffering=0) as source:
-            while chunk := source.read(4096):
-                shown += chunk
+        shown = on_terminal(self.cluster.program("bellwetherctl"), "tail", "--clusterip", self.leader.address,
+                            "--topic", "escapes", "--decode")
         self.assertRegex(shown, rb"\A[ -~]+\r\n\Z")
         self.assertEqual(note, json.loads(shown)["note"])
 
@@ -95,8 +101,12 @@ class TailDecode(SharedClusterTest):
         produce(self.leader, "upgrading", (None, payment(self.payment_id, "new")))
         missing = (404, {"message": "there is nothing at /v1/decode"})
         with Interceptor(self.leader, lambda request: missing if request == "POST /v1/decode" else None) as proxy:
-            self.assertIn(b'"note":"new"', self.tail("upgrading", "--decode", at=proxy)[0])
-        self.assertIn("POST /v1/decode", proxy.requests)
+            alone = self.cluster.ctl("tail", "--topic", "upgrading", "--decode", at=proxy)
+            out = self.tail("upgrading", "--decode", "--clusterip", self.leader.address, at=proxy)[0]
+        self.assertEqual((1, b""), (alone.returncode, alone.stdout))
+        self.assertIn(f"{proxy.address} has an older release without a schema registry", alone.stderr.decode())
+        self.assertIn(b'"note":"new"', out)
+        self.assertEqual(2, proxy.requests.count("POST /v1/decode"))
 
     def test_import_ignores_the_decoded_fields_however_deep_they_are(self) -> None:
         chain = self.registry.register("deep-value", record("Link", {"name": "next", "type": ["null", "Link"]}))
