@@ -27,6 +27,8 @@ constexpr std::size_t calls_bytes_max = std::size_t{64} << 20;
 constexpr std::size_t call_overhead_bytes = std::size_t{16} << 10;
 // A call waits this long for the worker or for its turn to write, and retries this long after a conflict.
 constexpr std::chrono::milliseconds turn_within{10'000};
+// A call waits this long at a node that is no member yet, which is less than the timeout of franz-go's client.
+constexpr std::chrono::milliseconds membership_within{3'000};
 
 constexpr std::size_t parsed_bytes_max = std::size_t{32} << 20;
 
