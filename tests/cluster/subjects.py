@@ -27,7 +27,7 @@ SUBJECTS = {
                     "logins_http kafka_queue_tools queue_*",
     "src/api/kafka": "kafka* queue_* logins_kafka late_requests committed_reads rights topic_rules comparison",
     "src/api/problems": "doctor hosts rights alerts start_files kafka_queue_tools aging",
-    "src/api/registry": "registry_* rights",
+    "src/api/registry": "registry_* rights schema_copy tail_decode dashboard_schemas",
     "src/api/syslog": "syslog* senders",
     "src/backup": BACKUPS,
     "src/bucket": "backup_bucket backup_role release route_choice start_files",
