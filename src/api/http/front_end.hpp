@@ -3,6 +3,7 @@
 #pragma once
 
 #include <asio/any_io_executor.hpp>
+#include <chrono>
 #include <cstddef>
 #include <functional>
 #include <string>
@@ -42,6 +43,9 @@ class FrontEnd {
   // Returns what large bodies wait for, or null if they share the memory of key writes. A front end whose calls can wait
   // for seconds has its own admission, so that they hold up no put (docs/internals/backpressure.md).
   virtual transport::Admission* admission_for(std::string_view /*path*/) { return nullptr; }
+  // Returns how long a call waits at a node that has restarted and is no member yet. This is for clients that neither
+  // retry a 503 nor try another member.
+  virtual std::chrono::milliseconds membership_timeout(std::string_view /*path*/) const { return {}; }
   // Puts a refusal into the words that the clients of this front end understand. Its status is 401 if the call lacks a
   // valid token, and 503 if its token cannot be verified at the moment.
   virtual void reword(const Request& request, Refusal& refusal) const = 0;

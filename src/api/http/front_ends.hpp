@@ -3,6 +3,7 @@
 #pragma once
 
 #include <algorithm>
+#include <chrono>
 #include <cstddef>
 #include <memory>
 #include <string>
@@ -32,6 +33,9 @@ class FrontEnds : public FrontEnd {
   }
   transport::Admission* admission_for(std::string_view path) override {
     return (*find(path))->admission_for(path);
+  }
+  std::chrono::milliseconds membership_timeout(std::string_view path) const override {
+    return (*find(path))->membership_timeout(path);
   }
   void reword(const Request& request, Refusal& refusal) const override {
     (*find(target_of(request).path))->reword(request, refusal);

@@ -203,6 +203,18 @@ asio::awaitable<void> Session::wait_for_admission() {
   request_began_ = Clock::now();
 }
 
+asio::awaitable<void> Session::wait_for_membership(std::chrono::milliseconds timeout) {
+  bool is_over = timeout.count() == 0;
+  if (is_over) co_return;
+  const auto end = [this, &is_over] {
+    is_over = true;
+    wakeup_.notify();
+  };
+  const Deadline deadline(socket_.get_executor(), timeout, end);
+  const Subscription joining = service_.when_member(end);
+  while (is_open_ && !is_over) co_await wakeup_.wait();
+}
+
 std::chrono::milliseconds Session::patience() const {
   if (parser_.is_empty()) return limits_.idle_within;
   const auto passed = std::chrono::duration_cast<std::chrono::milliseconds>(Clock::now() - request_began_);
@@ -290,7 +302,11 @@ asio::awaitable<bool> Session::serve(Request request) {
   step_.begin();
   const bool is_for_every_token =
       own != nullptr && own->right <= access::Right::token && !own->traits.judges_grant;
-  if (permission_.may_be_revoked() && !is_for_every_token) {
+  // The node may learn of a revocation during the wait, after which the token has to be judged again.
+  const bool may_be_revoked = permission_.may_be_revoked();
+  if (own == nullptr && service_.store() == nullptr)
+    co_await wait_for_membership(front_end_->membership_timeout(target_of(request).path));
+  if (may_be_revoked && !is_for_every_token) {
     auto refused = co_await learn_revoked(request);
     if (refused) co_return co_await send(*std::move(refused), manner);
   }

@@ -62,6 +62,7 @@ class Session : public transport::Session, private Exchange, public std::enable_
   asio::awaitable<void> run();
   asio::awaitable<RequestParser::Next> receive();  // nothing: the connection is over
   asio::awaitable<void> wait_for_admission();
+  asio::awaitable<void> wait_for_membership(std::chrono::milliseconds timeout);
   asio::awaitable<bool> read_more();
   // Returns null for a call of the front end.
   std::variant<const Route*, Refusal> route(const Request& request);

@@ -1,9 +1,6 @@
 #include "api/registry/front_end.hpp"
 
-#include <algorithm>
-#include <functional>
 #include <memory>
-#include <optional>
 #include <utility>
 #include <variant>
 
@@ -11,7 +8,6 @@
 #include "api/registry/responses.hpp"
 #include "api/registry/routes.hpp"
 #include "service/store_service.hpp"
-#include "transport/coroutine.hpp"
 
 namespace bellwether::registry {
 namespace {
@@ -85,7 +81,6 @@ Checked<Call> read_call(const Route& route, const http::Request& request, std::u
 FrontEnd::FrontEnd(service::Service& service, const asio::any_io_executor& executor, const Options& options)
     : service_(service),
       store_bytes_max_(options.store_bytes_max),
-      membership_timeout_(std::min(options.timeout, membership_within)),
       runner_(service, executor, options.timeout),
       admission_(executor, admitted_bodies_bytes_max) {
   for (const Route& route : routes()) steps_.push_back(http::step_of(route.method, route.path));
@@ -93,34 +88,8 @@ FrontEnd::FrontEnd(service::Service& service, const asio::any_io_executor& execu
 
 bool FrontEnd::has(std::string_view path) const { return is_registry_path(path); }
 
-Subscription FrontEnd::answer(const http::Request& request, asio::any_io_executor executor, OnResponse done) {
-  if (service_.store() == nullptr) return answer_when_member(request, executor, std::move(done));
-  return answer_now(request, std::move(done));
-}
-
-// A restarted node listens a moment before it is a member again. After a 503 some clients neither retry nor try
-// another member.
-Subscription FrontEnd::answer_when_member(const http::Request& request, const asio::any_io_executor& executor,
-                                          OnResponse done) {
-  struct Waiting {
-    std::optional<transport::Deadline> deadline;
-    Subscription joining;
-    Subscription call;
-  };
-  const auto waiting = std::make_shared<Waiting>();
-  // The timer and the subscription end with `waiting`, so their callbacks need not own it.
-  const std::function<void()> go_on = [this, &state = *waiting, request, respond = std::move(done)] {
-    state.joining.reset();
-    state.call = answer_now(request, respond);
-  };
-  waiting->deadline.emplace(executor, membership_timeout_, go_on);
-  waiting->joining = service_.when_member([&state = *waiting, executor, go_on] {
-    state.deadline.emplace(executor, std::chrono::milliseconds(0), go_on);
-  });
-  return waiting;
-}
-
-Subscription FrontEnd::answer_now(const http::Request& request, OnResponse done) {
+Subscription FrontEnd::answer(const http::Request& request, asio::any_io_executor /*executor*/,
+                              OnResponse done) {
   const std::string_view path = http::target_of(request).path;
   const Route* route = find_route(request.method, path);
   if (route == nullptr) return done(refuse_unknown_call(path)), nullptr;

@@ -33,16 +33,14 @@ class FrontEnd : public http::FrontEnd {
   std::string route_of(const http::Request& request) const override;
   access::Right right_for(std::string_view /*path*/) const override { return access::Right::token; }
   transport::Admission* admission_for(std::string_view /*path*/) override { return &admission_; }
+  std::chrono::milliseconds membership_timeout(std::string_view /*path*/) const override {
+    return membership_within;
+  }
   void reword(const http::Request& request, http::Refusal& refusal) const override;
 
  private:
-  Subscription answer_when_member(const http::Request& request, const asio::any_io_executor& executor,
-                                  OnResponse done);
-  Subscription answer_now(const http::Request& request, OnResponse done);
-
   service::Service& service_;
   const std::uint64_t store_bytes_max_;
-  const std::chrono::milliseconds membership_timeout_;
   Runner runner_;
   transport::Admission admission_;
   // The names are in the order of the routes.

@@ -9,10 +9,10 @@
 namespace bellwether::registry {
 namespace {
 
-// A tree of JSON values takes some tens of bytes for each byte of a dense text. Descriptors take more, and a
-// Protobuf schema also has its own copies of the built-in files.
+// The factors are for dense texts, whose parsed forms are the largest. A Protobuf schema also has its own copies
+// of the built-in files.
 std::size_t estimate_parsed_bytes(const schema::Source& source) {
-  const std::size_t bytes_per_byte = source.format == schema::Format::protobuf ? 128 : 48;
+  const std::size_t bytes_per_byte = source.format == schema::Format::avro ? 48 : 128;
   const std::size_t overhead = std::size_t{source.format == schema::Format::avro ? 8U : 128U} << 10;
   std::size_t bytes = source.text.size();
   for (const schema::Import& one : source.imports) bytes += one.name.size() + one.text.size();

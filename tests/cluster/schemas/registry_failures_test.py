@@ -4,8 +4,10 @@ import json
 import os
 
 from backup_test import BackupTest
+from closed import Access
 from full_disk_test import SMALL, SmallDisk
 from harness import packets
+from harness.cluster import Node
 from harness.waiting import until
 from registry_calls import Registry, framed, record, schema_request, zigzag
 from registry_clients import run_application
@@ -33,7 +35,15 @@ class RegistryFailures(BackupTest):
     def test_a_restarted_member_serves_its_first_call(self) -> None:
         """A member listens before it has rejoined, and once responded with 503. franz-go then tries no other URL."""
         *_, node = self.cluster.start(3)
-        registry = Registry.at(node)
+        self.check_first_calls(node, Registry.at(node))
+
+    def test_a_restarted_member_of_a_secured_cluster_serves_its_first_call(self) -> None:
+        access = Access(self.addCleanup).use(self.addCleanup)
+        *_, node = self.cluster.start(3)
+        self.check_first_calls(node, Registry(f"https://{node.address}", access.token("shop", "append=orders"),
+                                              access.authority))
+
+    def check_first_calls(self, node: Node, registry: Registry) -> None:
         path = f"/schemas/ids/{registry.register('orders-value', ORDER)}"
         for _ in range(3):
             node.kill()

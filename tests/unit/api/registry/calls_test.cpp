@@ -31,31 +31,12 @@ TEST_F(Calls, ARegisteredSchemaIsFoundInEveryWay) {
   EXPECT_EQ(text("/schemas/ids/" + id + "/versions"), R"([{"subject":"orders-value","version":1}])");
 }
 
-TEST_F(Calls, ContextsAndAssociationsAreEmpty) {
+TEST_F(Calls, ConstantResponsesNeedNoStore) {
+  node.is_member = false;
   EXPECT_EQ(text("/schemas/types"), R"(["JSON","PROTOBUF","AVRO"])");
   EXPECT_EQ(text("/contexts"), R"(["."])");
   EXPECT_EQ(text("/associations/resources/-/orders?resourceType=topic"), "[]");
-}
-
-// A restarted member once responded with 503 before it had rejoined, and franz-go gave up although two others were well.
-TEST_F(Calls, ACallWaitsUntilTheNodeIsAMember) {
-  node.is_member = false;
-  const Pending early = add("a", avro_record("1"));
-  EXPECT_EQ(early.status(), 0);
-  node.is_member = true;
-  node.on_joined();
-  io.restart();
-  io.run();
-  EXPECT_EQ(early.version(), 1);
-}
-
-TEST_F(Calls, ACallFailsIfTheNodeDoesNotJoin) {
-  restart({.store_bytes_max = 1 << 26, .timeout = std::chrono::milliseconds(5)});
-  node.is_member = false;
-  const Pending refused = get("/subjects");
-  io.restart();
-  io.run();
-  EXPECT_EQ(refused.code(), 50301);
+  EXPECT_EQ(get("/subjects").code(), 50301);
 }
 
 TEST_F(Calls, OnlyTheRegistrysRootsBelongToIt) {

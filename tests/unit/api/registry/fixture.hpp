@@ -6,7 +6,6 @@
 
 #include <asio/io_context.hpp>
 #include <cstdint>
-#include <functional>
 #include <memory>
 #include <nlohmann/json.hpp>
 #include <optional>
@@ -26,13 +25,8 @@ using HttpMethod = http::Method;
 
 struct AuditedNode : service::FakeNode {
   void audit(const std::string& line) override { lines.push_back(line); }
-  Subscription when_member(std::function<void()> joined) override {
-    on_joined = std::move(joined);
-    return nullptr;
-  }
 
   std::vector<std::string> lines;
-  std::function<void()> on_joined;
 };
 
 // A call in flight. Its status is 0 until it has a response.
