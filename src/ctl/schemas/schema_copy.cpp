@@ -1,5 +1,6 @@
 #include "ctl/schemas/schema_copy.hpp"
 
+#include <algorithm>
 #include <exception>
 #include <set>
 #include <string>
@@ -170,7 +171,20 @@ class SchemaCopy {
     const bool has_level = config.level.empty() || config.level == present->level;
     const bool has_normalize = !config.normalize || *config.normalize == present->normalize.value_or(false);
     if (has_level && has_normalize) return {};
+    if (subject.empty() && !has_level && has_other_subjects()) {
+      remarks_.warnings.push_back("the global level changes from " + printable(present->level) + " to " +
+                                  printable(config.level) +
+                                  ", also for subjects that the source does not have");
+    }
     return write(subject, counts_.levels, [&] { return destination_.set_config(subject, config); });
+  }
+
+  // Also returns true if the destination does not list its subjects.
+  bool has_other_subjects() const {
+    const auto subjects = destination_.subjects();
+    return !subjects || std::ranges::any_of(*subjects, [this](const std::string& subject) {
+      return !contents_.configs.contains(subject);
+    });
   }
 
   const RegistryContents& contents_;

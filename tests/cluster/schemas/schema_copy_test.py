@@ -99,6 +99,12 @@ class SchemaCopy(ClusterTest):
     def revision(self) -> int:
         return int(curl(self.node, "/v3/kv/range", "-d", '{"key":"YQ=="}').json()["header"]["revision"])
 
+    def test_a_new_global_level_for_other_subjects_gets_a_warning(self) -> None:
+        source, url = self.start_other()
+        source.call("PUT", "/config", {"compatibility": "NONE"})
+        self.registry.register("own-value", ADDRESS)
+        self.assertIn("warning: the global level changes from BACKWARD to NONE", self.copy(url)[1])
+
     def test_import_copies_everything_once_and_later_only_what_is_new(self) -> None:
         source, url = self.start_other()
         fill(source)
