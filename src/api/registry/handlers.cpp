@@ -20,7 +20,12 @@ Checked<Step> change_config(const View& view, const Call& call) {
   if (!change) return tl::unexpected(change.error());
   const auto allowed = check_permission(call.grant, Action::manage, call.subject);
   if (allowed) return set_config(view, call.subject, *change, call.store_bytes_max);
-  if (!applies_already(view, call.subject, *change)) return tl::unexpected(allowed.error());
+  if (!applies_already(view, call.subject, *change)) {
+    Rejection refused = allowed.error();
+    refused.message += ". A producer needs no further permission if it asks for the present config, " +
+                       json_of_config(view.config(call.subject), "compatibility");
+    return tl::unexpected(std::move(refused));
+  }
   return Step{.response = json_of_config(*change, "compatibility")};
 }
 

@@ -56,7 +56,7 @@ class DashboardSchemas(dashboard_test.InBrowser):
         self.assertEqual(('"ann"', "hex 00 00 00 00 00 00 00 00", "bob"), (keys[0], keys[3], keys[5]))
         self.assertIn("<img src=x", values[1])
         self.assertRegex(values[2], r'^\{"id":9007199254740993,.*…$')
-        self.assertEqual(("not decoded hex 00 00 00 00 4d 61 62", "plain"), (values[3], values[5]))
+        self.assertEqual(("hex 00 00 00 00 4d 61 62", "plain"), (values[3], values[5]))
         self.assertRegex(values[4], "^not decoded hex 00 ")
         for offset, words in ((1, "<script>"), (2, 'the end"'), (3, "Not decoded: "), (4, "Not decoded: ")):
             page.click(str(offset))
@@ -73,8 +73,9 @@ class DashboardSchemas(dashboard_test.InBrowser):
         page.click(f"Schema {self.payment_id}")
         self.see(page, "#schema", '"name": "Payment"')
 
-    def test_makes_no_call_for_values_without_a_zero_byte(self) -> None:
-        produce(self.leader, "texts", (b"k", b"text"), (None, b""), (b"\x01", b"\xff\x00"), (b"gone", None))
+    def test_makes_no_call_for_values_without_a_schemas_id(self) -> None:
+        produce(self.leader, "texts", (b"k", b"text"), (None, b""), (b"\x01", b"\xff\x00"), (b"gone", None),
+                (bytes(4), (42).to_bytes(8, "big")))
         page = self.show("texts", "#messages", "ff 00")
         page.click("2")
         self.see(page, ".details", "ff 00")

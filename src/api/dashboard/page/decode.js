@@ -6,8 +6,8 @@ const batchValuesMax = 1000, batchBytesMax = 256 * 1024, valueBytesMax = 2 * 102
 
 export const noRegistry = "This member has an older release without a schema registry.";
 
-// A serializer begins its output with a zero byte and the schema's id.
-export const namesSchema = (bytes) => bytes?.[0] === 0;
+// A serializer begins its output with a zero byte and the schema's id, which has four bytes and is not 0.
+export const namesSchema = (bytes) => bytes?.length >= 5 && bytes[0] === 0 && bytes.slice(1, 5).some(Boolean);
 
 function firstBatchOf(values) {
   let bytes = 0;

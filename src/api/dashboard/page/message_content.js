@@ -1,6 +1,6 @@
 // The key and the value of a message, each as {bytes, isCut, decoded}, and how they are shown.
 import { excerpt, fromBase64, fromText, showBytes } from "./bytes.js";
-import { decodeAll, namesSchema, noRegistry } from "./decode.js";
+import { decodeAll, namesSchema } from "./decode.js";
 import { html } from "./dom.js";
 import { badge, link, quiet } from "./widgets.js";
 import { visible } from "./words.js";
@@ -32,8 +32,8 @@ export function contentExcerpt({ bytes, isCut, decoded }) {
   return [excerpt(fromText(decoded.json)), isCut && "…"];
 }
 
-// Keys get no such mark in a list, because a binary integer begins with a zero byte, too.
-export const undecodedMark = ({ isCut, decoded }) => Boolean(decoded?.error) && !isCut && decoded.error !== noRegistry &&
+// A binary integer begins with a zero byte, too. So a list marks only the values whose schema exists.
+export const undecodedMark = ({ isCut, decoded }) => Boolean(decoded?.error) && !isCut && "json" in decoded &&
   [html("span", { title: visible(decoded.error) }, badge("not decoded", "warn")), " "];
 
 export function showContent(topic, { bytes, decoded }, asHex) {

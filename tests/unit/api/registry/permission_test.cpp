@@ -67,6 +67,8 @@ TEST_F(Permissions, AProducerMayAskForTheLevelThatAppliesAndStoresNothing) {
   use_token("append=orders");
   EXPECT_EQ(level("orders-value", "BACKWARD"), 200);
   EXPECT_EQ(put("/config/orders-value", {{"compatibility", "BACKWARD"}, {"normalize", true}}).code(), 40301);
+  EXPECT_THAT(put("/config/orders-value", {{"compatibility", "FULL"}}).body()["message"].get<std::string>(),
+              testing::EndsWith(R"(the present config, {"compatibility":"BACKWARD"})"));
   EXPECT_EQ(revision(), 1U);
   use_token("manage=orders");
   EXPECT_EQ(level("orders-value", "BACKWARD"), 200);
