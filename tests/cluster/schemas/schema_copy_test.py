@@ -192,6 +192,8 @@ class SchemaCopy(ClusterTest):
         own_id = self.registry.register("payments-value", '"long"')
         out, said = self.copy(url, status=1)
         self.assertIn("copied 3 versions", out)
+        warning, said = said.split("\n", 1)
+        self.assertIn("warning: the global level changes from BACKWARD to FULL", warning)
         self.assertCountEqual([
             "clicks-value version 1 is not copied: the destination uses its id 6 for another schema, in other-value "
             "version 1",
