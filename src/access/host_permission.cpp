@@ -7,11 +7,11 @@
 namespace bellwether::access {
 
 bool is_host_name(std::string_view text) {
-  constexpr std::size_t host_name_bytes_max = 255;
+  constexpr std::size_t named_host_bytes_max = 255;
   const auto is_allowed = [](char c) {
     return ascii::is_alphanumeric(c) || c == '.' || c == '_' || c == '-';
   };
-  return !text.empty() && text.size() <= host_name_bytes_max && std::ranges::all_of(text, is_allowed);
+  return !text.empty() && text.size() <= named_host_bytes_max && std::ranges::all_of(text, is_allowed);
 }
 
 std::vector<std::string> host_prefixes_of(const Grant& grant) {

@@ -31,8 +31,10 @@ SchemaPtr parse_checked(const std::string& text, const std::vector<Import>& impo
   if (!parsed && text.starts_with('\n'))
     parsed = protobuf::parse({Format::protobuf, to_base64(text), imports, normalize});
   if (!parsed) {
-    // A check that fails within the library needs one of ours before it.
-    BELLWETHER_ASSERT(parsed.error().what.find("libprotobuf cannot") == std::string::npos);
+    // A check that fails within the library needs one of ours before it. Other errors may quote the input.
+    const auto names_library = [](std::string_view words) { return words.find("libprotobuf") != words.npos; };
+    BELLWETHER_ASSERT(!names_library(parsed.error().what) || names_library(text) ||
+                      std::ranges::any_of(imports, names_library, &Import::text));
     return nullptr;
   }
   const auto reread = protobuf::parse({Format::protobuf, (*parsed)->text(), imports});

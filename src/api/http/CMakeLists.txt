@@ -5,6 +5,8 @@ string(CONFIGURE "${openapi}" openapi @ONLY)
 set(embedded ${CMAKE_CURRENT_BINARY_DIR}/embedded.cpp)
 file(CONFIGURE OUTPUT ${embedded} @ONLY CONTENT [[
 #include "api/http/openapi.hpp"
+// The text is longer than the literals that the standard guarantees, but neither GCC nor clang has such a limit.
+#pragma GCC diagnostic ignored "-Woverlength-strings"
 std::string_view bellwether::http::openapi() { return R"~json~(@openapi@)~json~"; }
 ]])
 
