@@ -91,7 +91,7 @@ class ValueBuilder final : public SyntaxChecker {
   bool start_array(std::size_t) override { return open(Value::Kind::array); }
   bool end_array() override { return close(); }
   bool end_object() override {
-    // Of the members with one name, the last in the text comes first after these two steps, and stays.
+    // A repeated name keeps its last member in the text, because these two steps move that member first.
     std::vector<Value>& members = open_.back().children;
     std::reverse(members.begin(), members.end());
     std::stable_sort(members.begin(), members.end(),

@@ -5,10 +5,10 @@ import subprocess
 import tempfile
 from collections.abc import Iterator
 
-from apache_kafka import CACHE, JAVA
+from apache_kafka import JAVA
 from harness import processes
 from harness.waiting import DEADLINE_S, until
-from keycloak import COPY_ARTIFACT
+from maven_archive import cached_archive
 from registry_calls import Registry
 
 VERSION = "2.3.1.Final"
@@ -16,16 +16,7 @@ NAME = f"apicurio-registry-app-{VERSION}"
 
 
 def archive() -> pathlib.Path:
-    """The first call has Maven download the archive, which appears whole or not at all."""
-    path = CACHE / f"{NAME}-all.tar.gz"
-    if not path.exists():
-        CACHE.mkdir(parents=True, exist_ok=True)
-        with tempfile.TemporaryDirectory(dir=CACHE) as work:
-            subprocess.run(["mvn", "--batch-mode", "--quiet", "--strict-checksums", COPY_ARTIFACT,
-                            f"-Dartifact=io.apicurio:apicurio-registry-app:{VERSION}:tar.gz:all",
-                            f"-DoutputDirectory={work}"], cwd=work, check=True)
-            pathlib.Path(work, path.name).rename(path)
-    return path
+    return cached_archive(f"io.apicurio:apicurio-registry-app:{VERSION}:tar.gz:all", f"{NAME}-all.tar.gz")
 
 
 @contextlib.contextmanager

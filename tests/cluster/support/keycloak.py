@@ -8,12 +8,11 @@ import urllib.request
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from apache_kafka import CACHE
 from harness import processes
 from harness.waiting import DEADLINE_S, until
+from maven_archive import cached_archive
 
 VERSION = "26.4.7"
-COPY_ARTIFACT = "org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy"
 ADMIN = "admin"
 HTTP = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 # Keycloak runs for a minute, so the optimizing compiler and a parallel collector would only cost time.
@@ -27,16 +26,8 @@ class Keycloak(NamedTuple):
 
 
 def archive() -> pathlib.Path:
-    """The first call has Maven download the archive, which appears whole or not at all."""
-    path = CACHE / f"keycloak-quarkus-dist-{VERSION}.tar.gz"
-    if not path.exists():
-        CACHE.mkdir(parents=True, exist_ok=True)
-        with tempfile.TemporaryDirectory(dir=CACHE) as work:
-            subprocess.run(["mvn", "--batch-mode", "--quiet", "--strict-checksums", COPY_ARTIFACT,
-                            f"-Dartifact=org.keycloak:keycloak-quarkus-dist:{VERSION}:tar.gz",
-                            f"-DoutputDirectory={work}"], cwd=work, check=True)
-            pathlib.Path(work, path.name).rename(path)
-    return path
+    return cached_archive(f"org.keycloak:keycloak-quarkus-dist:{VERSION}:tar.gz",
+                          f"keycloak-quarkus-dist-{VERSION}.tar.gz")
 
 
 @contextlib.contextmanager

@@ -1,4 +1,4 @@
-// What the registry's tests share: its front end on a node whose store responds at once.
+// The registry's tests share this fixture: the front end on a node whose store responds at once.
 #pragma once
 
 #include <gmock/gmock.h>
