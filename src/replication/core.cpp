@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 #include <string>
+#include <utility>
 
 namespace bellwether::replication {
 
@@ -86,9 +87,12 @@ void Core::count_silence() {
     PeerFacts& facts = peers[id];
     facts.silent_heartbeats =
         bully.round().shows_life(id) ? 0 : facts.silent_heartbeats.value_or(0) + round_heartbeats;
+    const Room acknowledged = std::exchange(facts.room_in_round, Room::enough);
     if (!bully.has_answered(id)) continue;
     const auto& reply = bully.replies().at(id);
-    facts.room = reply.room ? Room::enough : reply.has_kept_space ? Room::kept : Room::low;
+    // The reply dates from the beginning of the round, and the disk may have filled up since (S5).
+    const Room replied = reply.room ? Room::enough : reply.has_kept_space ? Room::kept : Room::low;
+    facts.room = std::max(replied, acknowledged);
     facts.reaches_majority = reply.quorum_connected;
   }
   replacements.end_round(config(), peers);

@@ -17,6 +17,8 @@ struct PeerFacts {
   // The member has last reported these two. Its reports do not tell `Room::none` from `Room::low`.
   Room room = Room::enough;
   bool reaches_majority = true;
+  // The member's acknowledgements have reported at worst this in the running round.
+  Room room_in_round = Room::enough;
   // The member's disk will soon be full of messages. This node knows that about itself, too.
   bool has_scarce_space = false;
   // The bytes that this node sends to the member do not arrive at the moment (E21).

@@ -90,8 +90,9 @@ bool Replicator::keeps_up(NodeId member) const {
 void Replicator::on_accepted(NodeId from, const Accepted& accepted) {
   Progress& progress = progress_of(from);
   if (accepted.is_full) {
-    Room& room = core_.peers[from].room;
-    room = std::max(room, accepted.has_kept_space ? Room::kept : Room::low);
+    PeerFacts& facts = core_.peers[from];
+    facts.room_in_round = std::max(facts.room_in_round, accepted.has_kept_space ? Room::kept : Room::low);
+    facts.room = std::max(facts.room, facts.room_in_round);
   }
   if (accepted.durable_match > progress.match) measure_rate(progress, accepted);
   progress.on_echo(accepted.read);

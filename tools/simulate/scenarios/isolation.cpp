@@ -115,6 +115,25 @@ void a_silent_voter_has_no_space(const Life& life) {
   stage.expect(is_done(*stage.put(1)), "keys go on");
 }
 
+// A follower's disk filled up after it had replied to a round's heartbeat. At the end of the round the leader believed
+// that older reply, accepted messages again, and refused the next large put without waiting for the cleaner.
+void a_heartbeat_does_not_hide_a_newer_report(const Life& life) {
+  SharedStage stage(quick(shape_of(life, 3)));
+  Cluster& cluster = stage.cluster;
+  const std::vector<NodeId> followers = stage.others(stage.leader);
+  cluster.crash(followers[1]);
+  cluster.run_for(rounds(4) + cluster.random.below(rounds(1)));
+  for (const auto room : {replication::Room::kept, replication::Room::low}) {
+    cluster.set_room(followers[0], room);
+    stage.expect(is_done(*stage.put(1)), "a small put succeeds, and its acknowledgement reports the disk");
+  }
+  for (const Ticks end = cluster.now() + rounds(2); cluster.now() < end; cluster.run_for(units(0.5)))
+    stage.expect(stage.replica(stage.leader).lacks_room_for_messages(), "messages stay refused");
+  cluster.after(rounds(1), [&] { cluster.set_room(followers[0], replication::Room::kept); });
+  stage.expect(is_done(*stage.put(replication::ReserveShare::group_bytes_max)),
+               "a large put waits for the cleaner");
+}
+
 void a_full_disk_refuses_only_messages(const Life& life) {
   Shape shape = quick(shape_of(life, 3));
   shape.segment_bytes = 16'384;
@@ -156,6 +175,8 @@ std::vector<Scenario> isolation_scenarios() {
        a_flood_waits_only_for_a_slightly_slower_follower},
       {"flood-on-long-link", "", "a long link keeps its throughput", a_long_link_keeps_its_throughput},
       {"full-and-silent", "T30", "a silent voter has no space", a_silent_voter_has_no_space},
+      {"full-within-a-round", "T30", "a heartbeat does not hide a newer report of a full disk",
+       a_heartbeat_does_not_hide_a_newer_report},
       {"kept-space", "T30", "a full disk refuses only messages", a_full_disk_refuses_only_messages},
   };
 }
