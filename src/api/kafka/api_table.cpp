@@ -1,5 +1,6 @@
 #include "api/kafka/api_table.hpp"
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -11,10 +12,14 @@ namespace {
 struct ApiVersionsRequest {
   std::string_view client_software_name;
   std::string_view client_software_version;
+  std::optional<std::string_view> cluster_id;
+  std::int32_t node_id = -1;
 
   void fields(Wire& io) {
     if (io.from(3)) io.field(client_software_name);
     if (io.from(3)) io.field(client_software_version);
+    if (io.from(5)) io.field(cluster_id);
+    if (io.from(5)) io.field(node_id);
   }
 };
 
@@ -79,12 +84,16 @@ const ApiTable::Entry* ApiTable::find(std::int16_t api_key) const {
 void add_api_versions(ApiTable& apis) {
   static constexpr Api api{.api_key = api_versions_key,
                            .name = "ApiVersions",
-                           .max_version = 4,
+                           .max_version = 5,
                            .flexible_from = 3,
                            .allows_unauthenticated = true};
   apis.add<ApiVersionsRequest>(api, [&apis](const ContextPtr& context, ApiVersionsRequest request) {
     context->client().software =
         ClientSoftware::named(request.client_software_name, request.client_software_version);
+    // Kafka sends a client that names another broker back to its bootstrap servers (KIP-1242). Those may be gone, so
+    // this node serves the connection, and only hands out no jobs on it (QU9).
+    if (request.node_id >= 0)
+      context->client().intended_broker = NodeId{static_cast<std::uint64_t>(request.node_id)};
     ApiVersionsResponse response;
     for (const auto& [api_key, entry] : apis.all()) response.api_keys.push_back({entry.api});
     if (context->version().number <= api.max_version)

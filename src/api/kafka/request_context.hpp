@@ -49,6 +49,8 @@ struct Client {
   // The client is on this machine, or comes through a tunnel that ends here.
   bool is_local = false;
   ClientSoftware software;
+  // The client believes that it has connected to this broker. Only some clients say so.
+  std::optional<NodeId> intended_broker;
   transport::Standing standing;
   // Null allows everything, so requests that need authentication are refused until `standing` is known.
   service::GrantPtr grant;

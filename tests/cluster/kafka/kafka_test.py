@@ -83,13 +83,13 @@ class KafkaCalls(SharedClusterTest, WithClients):
         self.assertEqual(0, self.log["error"])
 
     def test_api_versions_has_the_old_header_and_tells_a_newer_client_the_list(self) -> None:
-        for version in range(5):
+        for version in range(6):
             calls = self.client.ask(API_VERSIONS, version)["calls"]
             told = {call["key"]: (call["first"], call["last"]) for call in calls}
             # librdkafka compresses nothing unless Produce begins with 0. Sarama needs Metadata 10 and OffsetCommit 1.
-            wanted = {0: (0, 12), 1: (0, 13), 2: (0, 9), 3: (0, 12), 8: (1, 10), 18: (0, 4), 22: (0, 5)}
+            wanted = {0: (0, 12), 1: (0, 13), 2: (0, 9), 3: (0, 12), 8: (1, 10), 18: (0, 5), 22: (0, 5)}
             self.assertEqual(wanted, {key: told[key] for key in wanted})
-        self.client.send_frame(small_kafka.request(API_VERSIONS, 5, 77) + b"fields of the future")
+        self.client.send_frame(small_kafka.request(API_VERSIONS, 6, 77) + b"fields of the future")
         self.client.awaited.append((API_VERSIONS, 0, 77))
         self.assertEqual({"error": 35, "calls": calls}, self.client.receive())
 

@@ -64,6 +64,14 @@ class QueueFailover(BusyQueueTest):
         self.take_unfinished(self.member)
         self.member.begin_to_fetch(max_wait_ms=FOR_EVER_MS)
 
+    def test_a_worker_that_takes_the_leader_for_another_broker_gets_no_jobs(self) -> None:
+        """After a restore, Java fetched a job under the node's old id, and then dropped its acknowledgement."""
+        self.member.disconnect()
+        self.member.kafka.ask(API_VERSIONS, 5, cluster="before the restore", node=self.leader.id + 10)
+        self.assertEqual(([], NOT_LEADER), (self.member.fetch(), error_in(self.member.last)))
+        self.member.kafka.ask(API_VERSIONS, 5, cluster="before the restore", node=self.leader.id)
+        self.assertEqual(2, len(self.member.take(2)))
+
     def test_a_handover_and_a_kill_cost_no_attempt_and_nobody_rejoins(self) -> None:
         for node in (self.followers[0], self.leader):
             self.move_leader(node)

@@ -203,7 +203,7 @@ class Connection:
         return self.receive()
 
 
-API_VERSIONS = Call(18, 3, "software:string@3 software_version:string@3",
+API_VERSIONS = Call(18, 3, "software:string@3 software_version:string@3 cluster:string@5=null node:int32@5=-1",
                     "error:int16 calls:[key:int16 first:int16 last:int16] throttle:int32@1")
 METADATA = Call(3, 9, """
     topics:[id:uuid@10 name:string] may_make:bool@4 cluster_rights:bool@8-10 topic_rights:bool@8""", """

@@ -94,8 +94,15 @@ class ShareFetch final : public ShareCall {
 
   // ---- the session and the acknowledgements
 
+  // A restored node has a new id at its old address. Java would drop the acknowledgements of the jobs that it has
+  // fetched under the old id, as soon as it learns the new one (QU9).
+  bool is_meant_for_another_broker() const {
+    const std::optional<NodeId> intended = context_->client().intended_broker;
+    return intended && *intended != topics_.leadership().self;
+  }
+
   void at_coordinator(Coordinator* coordinator, const state::ConsumerGroups& group_store) {
-    if (coordinator == nullptr) {
+    if (coordinator == nullptr || is_meant_for_another_broker()) {
       // A request without partitions has no place for error 6, but the first request of a new session has.
       if (!opens() && request_.partitions.empty()) return refuse(Code::share_session_not_found);
       return fail(Code::not_leader_or_follower);
