@@ -1,6 +1,7 @@
 // Topics that fill the links and the disks leave keys and leases alone (docs/internals/backpressure.md).
 #include <algorithm>
 
+#include "replication/reserve_share.hpp"
 #include "scenarios/load_stage.hpp"
 #include "world/byte_disk.hpp"
 #include "world/topic_clients.hpp"
