@@ -8,7 +8,7 @@ import sys
 import tempfile
 import time
 
-from harness.mutant_build import BuildFailed, MutantBuilder
+from harness.mutant_build import BuildFailed, MutantBuilder, link_other_programs
 
 PATCHES = pathlib.Path(__file__).resolve().parent / "broken"
 RUN_MINUTES = 1
@@ -34,9 +34,7 @@ def programs_of(usual, patch, programs):
         shutil.move(MutantBuilder("bellwether-node").build(patch), programs / "bellwether-node")
     except BuildFailed as failure:
         sys.exit(f"faults: the broken node does not build\n{str(failure)[-2000:]}")
-    for program in usual.iterdir():
-        if program.is_file() and not (programs / program.name).exists():
-            (programs / program.name).symlink_to(program)
+    link_other_programs(usual, programs)
     return programs
 
 

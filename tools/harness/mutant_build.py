@@ -25,12 +25,23 @@ def patched_files(patch: pathlib.Path) -> list[str]:
     return re.findall(r"^\+\+\+ b/(\S+)", patch.read_text(), re.MULTILINE)
 
 
+def build_target(target: str) -> None:
+    if subprocess.run([TOP / "tools/build", "release", target]).returncode != 0:
+        raise BuildFailed(f"{target} does not build even without a patch")
+
+
+def link_other_programs(usual: pathlib.Path, folder: pathlib.Path) -> None:
+    """Completes the folder of a patched program, because tests with real nodes expect all programs in one place."""
+    for program in usual.iterdir():
+        if program.is_file() and not (folder / program.name).exists():
+            (folder / program.name).symlink_to(program)
+
+
 class MutantBuilder:
     """Builds `target`, and then repeats its commands for each patch. Several threads may use one builder."""
 
     def __init__(self, target: str) -> None:
-        if subprocess.run([TOP / "tools/build", "release", target]).returncode != 0:
-            raise BuildFailed(f"{target} does not build even without a patch")
+        build_target(target)
         self._folder = BUILD / f"patched-{target}"
         shutil.rmtree(self._folder, ignore_errors=True)
         self._folder.mkdir()
