@@ -91,7 +91,7 @@ void add_api_versions(ApiTable& apis) {
     context->client().software =
         ClientSoftware::named(request.client_software_name, request.client_software_version);
     // Kafka sends a client that names another broker back to its bootstrap servers (KIP-1242). Those may be gone, so
-    // this node serves the connection, and only hands out no jobs on it (QU9).
+    // this node still tells the client where the brokers are (KA2).
     if (request.node_id >= 0)
       context->client().intended_broker = NodeId{static_cast<std::uint64_t>(request.node_id)};
     ApiVersionsResponse response;

@@ -212,6 +212,13 @@ void Session::watch_expiry(const access::Grant& grant) {
 
 bool Session::has_expired_jwt() const { return jwt_expiry_ && client_->grant->has_ended(wall_clock_ms()); }
 
+// Java keeps a broker's connection when Metadata moves that broker, so it would take this node for the leader for ever (KA2).
+bool Session::is_mistaken_follower() const {
+  if (!client_->intended_broker) return false;
+  const auto leadership = shared_->service.logs()->leadership();
+  return *client_->intended_broker != leadership.self && !leadership.is_here();
+}
+
 // ---- input
 
 asio::awaitable<void> Session::read_loop() {
@@ -360,7 +367,7 @@ void Session::start_request(const Bytes& frame) {
   if (!api.allows_unauthenticated && has_expired_jwt()) return close_after_responses();
   // After a disconnect the client tries another broker, or this one again.
   if (!api.allows_unauthenticated && shared_->service.logs() == nullptr) return disconnect();
-  if (!api.allows_unauthenticated && shared_->is_cut_off) close_after_responses();
+  if (!api.allows_unauthenticated && (shared_->is_cut_off || is_mistaken_follower())) close_after_responses();
 
   entry->step.begin();
   if (!slots_.is_empty()) client_->refused_batches.on_pipelining();

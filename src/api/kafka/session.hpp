@@ -92,6 +92,7 @@ class Session : public transport::Session, public Connection, public std::enable
 
   void watch_expiry(const access::Grant& grant);
   bool has_expired_jwt() const;
+  bool is_mistaken_follower() const;
 
   asio::awaitable<void> read_loop();
   void on_input(std::size_t bytes);

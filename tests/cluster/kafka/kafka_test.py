@@ -134,6 +134,19 @@ class KafkaCalls(SharedClusterTest, WithClients):
         client.send(PRODUCE, 9, acks=0, topics=one_part(client.log, records=batch([b"a"])))
         self.assertIsNone(client.receive_frame())
 
+    def test_a_follower_that_is_taken_for_another_broker_responds_once_and_closes(self) -> None:
+        """After members had exchanged their addresses, Java kept a connection to a follower as the leader's."""
+        follower = self.followers[0]
+        for node, intended, stays_open in ((follower, self.leader, False), (follower, follower, True),
+                                           (self.leader, follower, True)):
+            client = self.connect(node)
+            self.assertEqual(0, client.ask(API_VERSIONS, 5, cluster="any", node=intended.id)["error"])
+            self.assertEqual(self.leader.id, client.describe()["parts"][0]["leader"])
+            if stays_open:
+                self.assertEqual(0, client.describe()["error"])
+            else:
+                self.assertIsNone(client.receive_frame())
+
     def test_every_version_reads_what_every_version_writes(self) -> None:
         values = [b"by %d" % version for version in range(10)]
         for version, value in enumerate(values):
