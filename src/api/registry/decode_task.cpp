@@ -26,7 +26,8 @@ std::optional<SchemaId> id_of_value(std::string_view value) {
 // Returns the fields of the result that follow the id.
 std::string decode_payload(const Job& job, SchemaId id, std::string_view payload) {
   const auto error = [](const std::string& text) { return R"(,"error":)" + json_of_string(text); };
-  if (job.view.text_bytes(id) == 0) return error("no schema has the id " + std::to_string(id));
+  if (job.view.text_bytes(id) == 0)
+    return error("no schema has the id " + std::to_string(id) + (job.is_latest ? "" : " at this member"));
   const auto parsed = job.schemas.of_id(job.view, id);
   if (!parsed) return error("the schema " + std::to_string(id) + " cannot be parsed: " + parsed.error().what);
   const schema::Decoded decoded = (*parsed)->decode(payload);
@@ -39,14 +40,15 @@ std::string decode_value(const Job& job, std::string_view value) {
   return R"({"id":)" + std::to_string(*id) + decode_payload(job, *id, value.substr(value_header_bytes)) + "}";
 }
 
-Checked<Step> decode_values(const Job& job, std::string_view body) {
+Checked<Step> decode_values(const Job& job, std::string_view body, bool is_local) {
   const auto values = read_decode_request(body);
   if (!values) return tl::unexpected(values.error());
   const auto is_missing = [&job](const std::string& value) {
     const auto id = id_of_value(value);
     return id && job.view.text_bytes(*id) == 0;
   };
-  if (!job.is_latest && std::ranges::any_of(*values, is_missing)) return Step{.needs_latest = true};
+  if (!job.is_latest && !is_local && std::ranges::any_of(*values, is_missing))
+    return Step{.needs_latest = true};
 
   const auto until = std::chrono::steady_clock::now() + decoding_within;
   std::string response = R"({"results":[)";
@@ -61,7 +63,9 @@ Checked<Step> decode_values(const Job& job, std::string_view body) {
 }  // namespace
 
 Task decode_task(Call call) {
-  return [body = std::move(call.body)](const Job& job) { return decode_values(job, body.text()); };
+  return [body = std::move(call.body), is_local = call.parameters.local](const Job& job) {
+    return decode_values(job, body.text(), is_local);
+  };
 }
 
 }  // namespace bellwether::registry

@@ -6,7 +6,7 @@
 
 namespace bellwether::registry {
 
-// The task begins with a stale view, and needs the latest only if that lacks an id (SR5).
+// The task begins with a stale view, and needs the latest only if that lacks an id (SR5), unless the call has local=true.
 Task decode_task(Call call);
 
 }  // namespace bellwether::registry

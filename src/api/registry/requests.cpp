@@ -120,6 +120,8 @@ Parameters read_parameters(std::string_view query) {
   if (query.empty()) return {};
   const auto value = [query](std::string_view name) { return http::query_value(query, name).value_or(""); };
   const auto flag = [&](std::string_view name) { return ascii::equals_ignoring_case(value(name), "true"); };
+  // This parameter belongs to /v1/decode, so it has the spellings of the rest of /v1.
+  const auto local = http::query_value(query, "local");
   Parameters parameters{.deleted = flag("deleted"),
                         .deleted_only = flag("deletedOnly"),
                         .latest_only = flag("latestOnly"),
@@ -130,6 +132,7 @@ Parameters read_parameters(std::string_view query) {
                         .verbose = flag("verbose"),
                         .unused = flag("unused"),
                         .serialized = value("format") == "serialized",
+                        .local = local && http::flag_of(*local).value_or(false),
                         .subject_prefix = read_subject_prefix(query),
                         .offset = leading_integer<std::size_t>(value("offset"))};
   // Clients send -1 for no limit.

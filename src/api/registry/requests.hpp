@@ -26,6 +26,7 @@ struct Parameters {
   bool verbose = false;
   bool unused = false;
   bool serialized = false;
+  bool local = false;
   std::string subject_prefix = {};
   std::size_t offset = 0;
   std::size_t limit = std::numeric_limits<std::size_t>::max();

@@ -81,6 +81,15 @@ class DashboardSchemas(dashboard_test.InBrowser):
         self.see(page, ".details", "ff 00")
         self.assertEqual(0, page.value("calls"))
 
+    def test_decodes_eight_bytes_only_if_the_topic_has_a_subject_for_them(self) -> None:
+        """Plain longs look like the small ids of an imported registry."""
+        schema_id = self.registry.register("counts-value", '"string"')
+        good, bad = framed(schema_id, avro_bytes(b"ab")), framed(schema_id, b"\xff\xff\xff")
+        produce(self.leader, "counts", (good, good), (bad, bad))
+        page = self.show("counts?from=0&open=0", ".details", "the subject counts-key was not found")
+        self.assertEqual([[f"hex {good.hex(' ')}", '"ab"'], [f"hex {bad.hex(' ')}", f"not decoded hex {bad.hex(' ')}"]],
+                         [row[3:] for row in page.rows("Messages") if len(row) > 1])
+
     def test_shows_bytes_until_a_slow_member_has_decoded_one_value_per_call(self) -> None:
         produce(self.leader, "slow", *((None, payment(self.payment_id, f"note {n}")) for n in range(3)))
         self.page.value("""window.held = new Promise((resolve) => { window.release = resolve; });
@@ -132,3 +141,19 @@ class DashboardSchemas(dashboard_test.InBrowser):
         page.click("shared/address, version 1")
         self.see(page, "#schema pre", "<img src=x")
         self.check_view("schemas-reference")
+
+
+class DashboardSchemasWithoutLeader(dashboard_test.InBrowser):
+    size = 2
+
+    def test_decodes_by_the_members_own_copy(self) -> None:
+        """One unknown id made the call for a whole page wait for a leader, and fail."""
+        payment_id = Registry.at(self.leader).register("payments-value", PAYMENT)
+        produce(self.leader, "payments", (None, payment(payment_id, "rent")), (None, framed(77, b"ab")))
+        page = self.open(self.leader)
+        self.see(page, "#sections", "Topics")
+        self.followers[0].kill()
+        self.see(page, "body", "There is no leader")
+        page.go("#/topics/payments?from=0&open=1")
+        self.see(page, "#messages", PAYMENT_START + '"rent"}')
+        self.see(page, ".details", "no schema has the id 77 at this member")

@@ -1,6 +1,6 @@
-// The key and the value of a message, each as {bytes, isCut, decoded}, and how they are shown.
+// The key and the value of a message, each as {bytes, isCut, subject, decoded}, and how they are shown.
 import { excerpt, fromBase64, fromText, showBytes } from "./bytes.js";
-import { decodeAll, namesSchema } from "./decode.js";
+import { decodeAll, namesSchema, subjectsOf } from "./decode.js";
 import { html } from "./dom.js";
 import { badge, link, quiet } from "./widgets.js";
 import { visible } from "./words.js";
@@ -10,18 +10,27 @@ const decodeWaitMs = 500;
 
 export const bytesOf = (text, base64) => (typeof text === "string" ? fromText(text) : base64 ? fromBase64(base64) : null);
 
+// A plain 64-bit integer below 2^56 looks like a schema's id and three bytes, and may even decode. So eight bytes need a subject.
+async function decodeContents(topic, contents) {
+  const mayBeInteger = ({ bytes }) => bytes.length === 8;
+  const subjects = contents.some(mayBeInteger) ? await subjectsOf(topic) : [];
+  const isEncoded = (content) => !mayBeInteger(content) || subjects.includes(content.subject);
+  const results = await decodeAll(contents.filter(isEncoded).map(({ bytes }) => bytes));
+  for (const content of contents) {
+    content.decoded = results.get(content.bytes) ?? { error: `eight bytes may be an integer, and the subject ${content.subject} was not found` };
+  }
+}
+
 // Gives each message its `keyContent` and `valueContent`. Their `decoded` is filled in by the time that `whenDecoded` resolves.
-export async function addContents(messages) {
+export async function addContents(topic, messages) {
   for (const message of messages) {
-    message.keyContent = { bytes: bytesOf(message.key, message.key_base64) };
+    message.keyContent = { bytes: bytesOf(message.key, message.key_base64), subject: `${topic}-key` };
     // Only a message whose value was cut has a size.
-    message.valueContent = { bytes: bytesOf(message.message, message.base64), isCut: message.size !== undefined };
+    message.valueContent = { bytes: bytesOf(message.message, message.base64), isCut: message.size !== undefined, subject: `${topic}-value` };
   }
   const encoded = messages.flatMap(({ keyContent, valueContent }) => [keyContent, valueContent]).filter(({ bytes }) => namesSchema(bytes));
   if (encoded.length === 0) return;
-  const whenDecoded = decodeAll(encoded.map(({ bytes }) => bytes)).then((results) => {
-    for (const content of encoded) content.decoded = results.get(content.bytes);
-  });
+  const whenDecoded = decodeContents(topic, encoded);
   for (const message of messages) message.whenDecoded = whenDecoded;
   await Promise.race([whenDecoded, new Promise((resolve) => { setTimeout(resolve, decodeWaitMs); })]);
 }
@@ -32,7 +41,7 @@ export function contentExcerpt({ bytes, isCut, decoded }) {
   return [excerpt(fromText(decoded.json)), isCut && "…"];
 }
 
-// A binary integer begins with a zero byte, too. So a list marks only the values whose schema exists.
+// Other binary data may begin with a zero byte, too. So a list marks only the values whose schema exists.
 export const undecodedMark = ({ isCut, decoded }) => Boolean(decoded?.error) && !isCut && "json" in decoded &&
   [html("span", { title: visible(decoded.error) }, badge("not decoded", "warn")), " "];
 

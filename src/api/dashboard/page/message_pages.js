@@ -12,7 +12,7 @@ const messagesPath = (name) => path`/v1/topics/${name}/messages`;
 async function read(name, query) {
   const text = await getLatest(messagesPath(name), { limit: pageSize, value_bytes: valueBytesMax, ...query });
   const lines = text.split("\n").filter((line) => line.trim() !== "").map((line) => JSON.parse(line));
-  await addContents(lines.filter((line) => "offset" in line));
+  await addContents(name, lines.filter((line) => "offset" in line));
   return lines;
 }
 

@@ -47,6 +47,14 @@ TEST_F(Decode, ABadValueHasItsOwnError) {
   EXPECT_EQ(node.keys.asked, service::StoreService::Freshness::latest);
 }
 
+TEST_F(Decode, ALocalCallDoesNotAskTheLeaderForAnUnknownId) {
+  for (const char* target : {"/v1/decode?local=true", "/v1/decode?local=1"}) {
+    const json results = post(target, {{"values", json::array({value_of(7, "x")})}}).body()["results"];
+    EXPECT_EQ(results.at(0).at("error"), "no schema has the id 7 at this member");
+    EXPECT_EQ(node.keys.asked, service::StoreService::Freshness::stale);
+  }
+}
+
 TEST_F(Decode, TheCallStopsEarlyAfterAtLeastOneValue) {
   const json symbol = {{"type", "enum"}, {"name", "E"}, {"symbols", json::array({std::string(1000, 's')})}};
   const SchemaId id = add("a", {{"schema", json({{"type", "array"}, {"items", symbol}}).dump()}}).id();
