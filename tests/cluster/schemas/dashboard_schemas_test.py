@@ -86,7 +86,7 @@ class DashboardSchemas(dashboard_test.InBrowser):
         schema_id = self.registry.register("counts-value", '"string"')
         good, bad = framed(schema_id, avro_bytes(b"ab")), framed(schema_id, b"\xff\xff\xff")
         produce(self.leader, "counts", (good, good), (bad, bad))
-        page = self.show("counts?from=0&open=0", ".details", "the subject counts-key was not found")
+        page = self.show("counts?from=0&open=0", ".details", "needs the subject counts-key")
         self.assertEqual([[f"hex {good.hex(' ')}", '"ab"'], [f"hex {bad.hex(' ')}", f"not decoded hex {bad.hex(' ')}"]],
                          [row[3:] for row in page.rows("Messages") if len(row) > 1])
 

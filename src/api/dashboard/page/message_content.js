@@ -17,7 +17,9 @@ async function decodeContents(topic, contents) {
   const isEncoded = (content) => !mayBeInteger(content) || subjects.includes(content.subject);
   const results = await decodeAll(contents.filter(isEncoded).map(({ bytes }) => bytes));
   for (const content of contents) {
-    content.decoded = results.get(content.bytes) ?? { error: `eight bytes may be an integer, and the subject ${content.subject} was not found` };
+    content.decoded = results.get(content.bytes) ?? {
+      error: `eight bytes may be an integer, so decoding needs the subject ${content.subject} and a leader`,
+    };
   }
 }
 
