@@ -37,7 +37,9 @@ Release release_in(std::string_view version) {
 ClientSoftware ClientSoftware::named(std::string_view name, std::string_view version) {
   const Release release = release_in(version);
   if (name == "apache-kafka-java")
-    return {.returns_from_follower = release >= first_returning_java, .needs_listed_replica = true};
+    return {.returns_from_follower = release >= first_returning_java,
+            .needs_listed_replica = true,
+            .keeps_connection_to_moved_broker = true};
   // Bindings replace the library's name with their own.
   if (!name.ends_with("rdkafka") && !name.starts_with("confluent-kafka") &&
       version.find(librdkafka_prefix) == std::string_view::npos)

@@ -19,6 +19,8 @@ struct ClientSoftware {
   bool returns_from_follower = false;
   // The client ignores a preferred replica that Metadata does not list for the partition.
   bool needs_listed_replica = false;
+  // The client keeps its connection to a broker when Metadata gives that broker another address (KA2).
+  bool keeps_connection_to_moved_broker = false;
 
   static ClientSoftware named(std::string_view name, std::string_view version);
 };

@@ -212,9 +212,9 @@ void Session::watch_expiry(const access::Grant& grant) {
 
 bool Session::has_expired_jwt() const { return jwt_expiry_ && client_->grant->has_ended(wall_clock_ms()); }
 
-// Java keeps a broker's connection when Metadata moves that broker, so it would take this node for the leader for ever (KA2).
+// Unless its connection closes, such a client takes this node for the leader forever (KA2).
 bool Session::is_mistaken_follower() const {
-  if (!client_->intended_broker) return false;
+  if (!client_->software.keeps_connection_to_moved_broker || !client_->intended_broker) return false;
   const auto leadership = shared_->service.logs()->leadership();
   return *client_->intended_broker != leadership.self && !leadership.is_here();
 }

@@ -134,13 +134,15 @@ class KafkaCalls(SharedClusterTest, WithClients):
         client.send(PRODUCE, 9, acks=0, topics=one_part(client.log, records=batch([b"a"])))
         self.assertIsNone(client.receive_frame())
 
-    def test_a_follower_that_is_taken_for_another_broker_responds_once_and_closes(self) -> None:
+    def test_a_follower_that_java_takes_for_another_broker_responds_once_and_closes(self) -> None:
         """After members had exchanged their addresses, Java kept a connection to a follower as the leader's."""
-        follower = self.followers[0]
-        for node, intended, stays_open in ((follower, self.leader, False), (follower, follower, True),
-                                           (self.leader, follower, True)):
+        follower, java = self.followers[0], "apache-kafka-java"
+        cases = ((java, follower, self.leader, False), (java, follower, follower, True),
+                 (java, self.leader, follower, True), ("kgo", follower, self.leader, True))
+        for software, node, intended, stays_open in cases:
             client = self.connect(node)
-            self.assertEqual(0, client.ask(API_VERSIONS, 5, cluster="any", node=intended.id)["error"])
+            versions = client.ask(API_VERSIONS, 5, software=software, cluster="any", node=intended.id)
+            self.assertEqual(0, versions["error"])
             self.assertEqual(self.leader.id, client.describe()["parts"][0]["leader"])
             if stays_open:
                 self.assertEqual(0, client.describe()["error"])
