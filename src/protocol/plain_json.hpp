@@ -23,7 +23,7 @@ class MessageLines {
   void add(std::string& text, const Stamp& stamp, const LogMessage& message);
   // Does the same for a consumer of a topic, which also gets the partition, and "own_time" if the message has one.
   void add_of_part(std::string& text, const Stamp& stamp, const LogMessage& message,
-                   const FieldNames& words = older_words);
+                   const FieldNames& words = standard_words);
 
  private:
   void add_stamp(std::string& text, Offset offset, std::uint64_t time_ms);

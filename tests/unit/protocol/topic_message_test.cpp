@@ -48,7 +48,7 @@ TEST(LogMessages, AreShownWithTheirPartsAcrossRunsAndPieces) {
   std::string text;
   MessageLines lines;
   for_each_log_message(messages, [&](const Stamp& stamp, const TopicMessage& message) {
-    lines.add_of_part(text, stamp, message);
+    lines.add_of_part(text, stamp, message, older_words);
   });
   EXPECT_EQ(text,
             R"({"part":2,"offset":7,"time":"1970-01-01T00:00:01.000Z","message":"one"}
