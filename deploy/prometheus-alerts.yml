@@ -1,6 +1,6 @@
 # Alerts for Prometheus: rule_files: [prometheus-alerts.yml]. The job's name is that of docs/monitoring.md.
 # The label `problem` is the kind under which bellwetherctl doctor lists the same condition.
-# The label `log` is a topic, and `reader` is a consumer group (docs/older-names.md).
+# The label `log` is a topic, and `reader` is a consumer group (docs/monitoring.md).
 groups:
   - name: bellwether
     rules:

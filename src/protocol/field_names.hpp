@@ -1,5 +1,5 @@
 // protocol/field_names.hpp: the names of JSON fields and table columns for topics and consumer groups. A request in an
-// older spelling gets its response in the older names (docs/older-names.md).
+// older spelling gets its response in the older names.
 #pragma once
 
 namespace bellwether {

@@ -126,7 +126,7 @@ class Metrics(SharedClusterTest):
             connection.send_raw(b"{nonsense}\n")
             self.assert_error("bad-packet", connection.receive())
         self.assertEqual(404, curl(node, "/nothing").status)
-        self.assertEqual(400, curl(node, "/v1/messages?from=x").status)
+        self.assertEqual(400, curl(node, "/v1/messages?offset=x").status)
         with packets.Connection(node.address) as connection:
             connection.send_raw(b"GET / HTTP/1.1\r\nnonsense\r\n\r\n")
             connection.read_to_end()

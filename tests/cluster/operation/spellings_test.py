@@ -1,4 +1,4 @@
-"""Topics, partitions and groups go by these names, and the older spellings keep their output (docs/older-names.md)."""
+"""Topics, partitions and groups go by these names, and the older spellings keep their output."""
 import json
 import os
 import subprocess
