@@ -73,7 +73,7 @@ SUBJECTS = {
     "docs/logins.md": "logins_page",
     "docs/outgrowing.md": "outgrowing",
     "docs/monitoring.md": "metrics",
-    "docs/internals/metrics.md": "metrics",
+    "docs/metrics.md": "metrics",
     "deploy/outgrow": "outgrowing",
     "deploy": "packaging image kubernetes patroni metrics alerts",
     "examples": "examples start",

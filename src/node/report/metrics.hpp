@@ -1,7 +1,7 @@
 // node/report/metrics.hpp: what this node counts while it runs, and the answer to a scrape. What is a state and not a count is
 // asked of its owner when a scrape comes (add). Counted per step, per entry, per sync and per refusal: a message has no
 // cost of its own here.
-// Units:   as the metrics' names say; docs/internals/metrics.md has them all.
+// Units:   as the metrics' names say; docs/metrics.md has them all.
 // Threads: the I/O thread; on_sync() any.
 #pragma once
 

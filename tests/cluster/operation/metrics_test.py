@@ -137,7 +137,7 @@ class Metrics(SharedClusterTest):
 
     def test_are_all_documented(self):
         docs = pathlib.Path(__file__).resolve().parents[3] / "docs"
-        text = (docs / "internals/metrics.md").read_text()
+        text = (docs / "metrics.md").read_text()
         documented = dict(re.findall(r"^\| `(\w+)` \| (\w+) \|", text, re.MULTILINE))
         # Only a node with --bucket has these, so backup_bucket_test.py looks for them.
         of_bucket = {f"bellwether_backup_{name}": "gauge" for name in ("age_seconds", "bytes", "failing")}
