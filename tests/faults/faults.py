@@ -29,7 +29,7 @@ from harness.waiting import TimedOut, until  # noqa: E402
 from history import contradictions, leader_changes, longest_gap, problems  # noqa: E402
 from http_clients import HttpFollower, HttpLines, HttpOnce, HttpPoster, HttpReader  # noqa: E402
 from injection import Faults  # noqa: E402
-from queue_clients import WorkQueue, has_share_groups  # noqa: E402
+from queue_clients import WorkQueue  # noqa: E402
 from standstill import Standstill  # noqa: E402
 from traffic import NODE_FLAGS, Traffic  # noqa: E402
 
@@ -57,9 +57,8 @@ class Run:
         self.traffic = Traffic(cluster, seed, options.backlog_readers) if options.link_mbit else None
         if self.traffic:
             self.clients += self.traffic.clients
-        self.queue = WorkQueue(cluster, seed) if has_share_groups(cluster) else None
-        if self.queue:
-            self.clients += self.queue.clients
+        self.queue = WorkQueue(cluster, seed)
+        self.clients += self.queue.clients
 
     def appends(self):
         return [append for client in self.clients for append in client.appends]
@@ -84,8 +83,7 @@ class Run:
         until(lambda: self.faults.availability.look() or self.acknowledged_since(healed) > 10, "messages are acknowledged again",
               seconds=RESUMES_WITHIN_S)
         self.cluster.wait_until_whole()
-        if self.queue:
-            self.queue.wait_for_progress(healed, RESUMES_WITHIN_S)
+        self.queue.wait_for_progress(healed, RESUMES_WITHIN_S)
         renewals = self.traffic.check_renewals() if self.traffic else []
         failed = [f"{client.name}: {client.failure!r}" for client in self.clients if client.failure]
         return failed + renewals + self.cluster.faults()
@@ -95,7 +93,7 @@ class Run:
         self.faults.availability.stop()
         for client in self.traffic.clients if self.traffic else []:
             client.stopped.set()
-        of_queue = self.queue.check(RESUMES_WITHIN_S) if self.queue else []
+        of_queue = self.queue.check(RESUMES_WITHIN_S)
         for client in self.clients:
             client.finish()
         self.cluster.wait_until_whole()
@@ -188,7 +186,7 @@ def run(options):
         if run.traffic:
             wrong += run.traffic.check_load()
             print(f"limited links: {run.traffic.summary()}")
-        print(f"queue: {run.queue.summary() if run.queue else 'these programs have no share groups'}")
+        print(f"queue: {run.queue.summary()}")
         print(f"growth: {growth.summary()}")
         return wrong
     except (AssertionError, OSError) as end:  # of a client; or a node does not come back, or answers no more
@@ -198,7 +196,7 @@ def run(options):
         # Members whose logs have diverged stop hearing each other, so a violation of safety often ends in a timeout.
         if run:
             wrong += contradictions(run.appends(), run.reads(), run.led())
-            wrong += run.queue.history.contradictions() if run.queue else []
+            wrong += run.queue.history.contradictions()
         return wrong
     except BaseException:
         print(cluster.describe())

@@ -11,16 +11,15 @@ from typing import Any
 from clients import Client
 from harness import processes
 from harness.cluster import Cluster
-from harness.curl import curl
 from harness.waiting import DEADLINE_S, until
 from http_worker import HttpWorker, TakenJob
 from kafka_test import one_part, part_in
 from queue_history import ATTEMPTS_MAX, Acknowledgement, DeadLetter, Delivery, JobId, QueueHistory, Verdict
-from small_kafka import API_VERSIONS, FETCH, LIST_OFFSETS, PRODUCE, Connection, batch
+from small_kafka import FETCH, LIST_OFFSETS, PRODUCE, Connection, batch
 from small_kafka_admin import CREATE_TOPICS
 from small_kafka_groups import FIND_COORDINATOR, codes_in
 from small_kafka_share import (ACCEPT, BATCH_OPTIMIZED, DESCRIBE_SHARE_OFFSETS, EARLIEST, RECORD_LIMIT, REJECT, RELEASE,
-                               SHARE_FETCH, Job, Worker, configure, records_in)
+                               Job, Worker, configure, records_in)
 from traffic import LATEST, BreakableConnection
 
 GROUP, JOBS, LETTERS = "workers", "jobs", "dead-jobs"
@@ -31,8 +30,8 @@ LOCK_S = 2
 TIMEOUT_S = 5
 RETRY_S = 0.1
 CONFIGS = {**EARLIEST, "share.record.lock.duration.ms": 1000 * LOCK_S, "share.delivery.count.limit": ATTEMPTS_MAX,
-           "errors.deadletterqueue.topic.name": LETTERS, "errors.deadletterqueue.copy.record.enable": "true"}
-JOB_CONFIGS = {"share.retry.backoff.ms": 50, "share.worker.max.record.locks": 100}
+           "errors.deadletterqueue.topic.name": LETTERS, "errors.deadletterqueue.copy.record.enable": "true",
+           "share.retry.backoff.ms": 50, "share.worker.max.record.locks": 100}
 TYPES: dict[Verdict, int] = {"accept": ACCEPT, "release": RELEASE, "reject": REJECT}
 # Every worker releases a job with this suffix, so the job uses up its attempts.
 HOPELESS = b" hopeless"
@@ -58,20 +57,6 @@ def connect_to_leader(addresses: Sequence[str]) -> Connection:
     if found["error"]:
         raise ConnectionError("the node names no leader")
     return connect(f"{found['host']}:{found['port']}")
-
-
-def has_share_groups(cluster: Cluster) -> bool:
-    """Returns False if --bin names the programs of a release without share groups."""
-    def calls() -> list[int]:
-        with connect(cluster.nodes[0].address) as kafka:
-            return [call["key"] for call in kafka.ask(API_VERSIONS, 0)["calls"]]
-    # The first releases have no topics, and do not speak Kafka's protocol at all.
-    has_topics = curl(cluster.nodes[0], "/v1/logs").status != 404
-    return has_topics and SHARE_FETCH.key in until(calls, "the node lists its calls")
-
-
-def has_http_workers(cluster: Cluster) -> bool:
-    return HttpWorker(cluster.nodes[0].address, GROUP, JOBS).post("accept") == 400
 
 
 class JobProducer(Client):
@@ -271,27 +256,19 @@ class RedeployedWorker(UnreliableWorker):
                 == (self.folder / "runs").read_bytes().count(ENDLESS))
 
 
-def has_window_modes(cluster: Cluster) -> bool:
-    return b"--time-limit" in subprocess.run([cluster.program("bellwetherctl"), "work", "--help"],
-                                             capture_output=True, check=False).stdout
-
-
 class WorkQueue:
     def __init__(self, cluster: Cluster, seed: int) -> None:
         self.history = QueueHistory()
         self.producer = JobProducer(self.history, "jobs", cluster.nodes, seed)
         kinds: list[type[UnreliableWorker]] = [UnreliableKafkaWorker] * WORKERS
-        self.configs = CONFIGS
-        if has_http_workers(cluster):
-            kinds += [UnreliableHttpWorker] * HTTP_WORKERS
-            self.configs = {**CONFIGS, **JOB_CONFIGS}
+        kinds += [UnreliableHttpWorker] * HTTP_WORKERS
         self.workers = [kind(self.history, f"worker{number}", cluster.nodes, seed) for number, kind in enumerate(kinds)]
-        if has_window_modes(cluster):
-            self.workers += [RedeployedWorker(cluster, self.history, f"work{number}", seed) for number in range(2)]
-            # A quarter of the seeds keep the default mode.
-            if seed % 4 != 0:
-                self.configs = {**self.configs, "share.window.mode": "unfinished"}
-                self.producer.has_bursts = True
+        self.workers += [RedeployedWorker(cluster, self.history, f"work{number}", seed) for number in range(2)]
+        self.configs = CONFIGS
+        # A quarter of the seeds keep the default mode.
+        if seed % 4 != 0:
+            self.configs = {**CONFIGS, "share.window.mode": "unfinished"}
+            self.producer.has_bursts = True
         self.clients = [self.producer, *self.workers]
         self.retry(self.create, "the queue is created")
 

@@ -117,7 +117,7 @@ def main() -> None:
     parser.add_argument("--seconds", type=float, default=1.5, help="of a turn")
     parser.add_argument("--warm-up", type=float, default=30, help="seconds in which Java compiles Kafka")
     parser.add_argument("--aborts", type=int, default=1_000_000, help="a multiple of 1,000")
-    parser.add_argument("--former-bin", type=pathlib.Path, help="the folder of a build without transactions")
+    parser.add_argument("--former-bin", type=pathlib.Path, help="the folder of another build to compare with")
     given = parser.parse_args()
     for part in given.only:
         with three_nodes(given.bin) as (cluster, addresses):

@@ -492,26 +492,19 @@ class AgentInOutage(AgentTest):
 
 @with_older_release
 class AgentDuringUpgrade(AgentTest):
-    def test_it_asks_for_the_upgrade_of_all_members_and_then_works(self) -> None:
-        def start_asking_agent() -> Agent:
-            agent = self.cluster.new_agent().start("--clusterip", self.cluster.nodes[-1].address)
-            until(lambda: "upgrade all members" in agent.readiness().text(), "/readyz asks for the upgrade")
-            until(lambda: "upgrade all members" in agent.said(), "the log asks for the upgrade")
-            register(agent, "web")
-            return agent
-        new = self.cluster.programs
+    def test_it_keeps_its_host_registered_while_the_members_are_upgraded(self) -> None:
         assert OLD_PROGRAMS
-        self.cluster.programs = OLD_PROGRAMS
-        older = self.cluster.add_node()
+        new, self.cluster.programs = self.cluster.programs, OLD_PROGRAMS
+        members = self.cluster.start(2)
         self.cluster.programs = new
-        if call(older, "GET", "/v1/hosts").status == 200:
-            self.cluster.add_agent()  # This release knows agents.
-            return
-        at_older = start_asking_agent()
-        newer = self.cluster.add_node()
-        at_newer = start_asking_agent()
-        older.stop()
-        older.start()
-        until(lambda: passing_hosts(newer, "web") == [at_older.name, at_newer.name], "both hosts have arrived")
-        for agent in (at_older, at_newer):
-            agent.wait_until_ready()
+        agent = self.cluster.add_agent()
+        register(agent, "web")
+        for member in members:
+            until(lambda: passing_hosts(member, "web") == [agent.name], f"{member.name} knows the host")
+            member.stop()
+            member.start()
+            self.cluster.wait_until_whole(2)
+            service = f"after-{member.name}"
+            register(agent, service)
+            until(lambda: passing_hosts(member, service) == [agent.name], "the new service has arrived")
+        self.assertEqual([agent.name], passing_hosts(members[0], "web"))

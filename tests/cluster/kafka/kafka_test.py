@@ -1,7 +1,6 @@
 """Kafka's calls for one writer and one reader, request by request: each version, and what clients rely on."""
 import gzip
 import select
-import signal
 import struct
 import time
 import zlib
@@ -11,16 +10,14 @@ import small_kafka
 from case import OLD_PROGRAMS, ClusterTest, SharedClusterTest, thorough, with_older_release
 from harness import packets
 from harness.cluster import Node
-from harness.curl import curl
 from harness.waiting import until
 from small_kafka import (API_VERSIONS, FETCH, INIT_PRODUCER_ID, LIST_OFFSETS, METADATA, PRODUCE, Fields, batch,
                          messages_in, with_gzip)
-from small_kafka_admin import ALTER_CONFIGS
 
 OUT_OF_RANGE, CORRUPT, UNKNOWN_LOG, NO_LEADER, NOT_LEADER, TOO_LARGE, BAD_NAME, NOT_ENOUGH = 1, 2, 3, 5, 6, 10, 17, 19
 OUT_OF_ORDER, DUPLICATE, OLD_EPOCH, INVALID_RECORD, UNKNOWN_ID = 45, 46, 47, 87, 100
 UNKNOWN_PRODUCER_ID = 59
-POLICY, STORAGE_ERROR = 44, 56
+STORAGE_ERROR = 56
 # No test waits so long, so an answer shows that something has ended the wait.
 FOR_EVER_MS = 1_000_000
 
@@ -316,7 +313,7 @@ class KafkaWithoutLeader(WithClients):
 
     def test_a_member_that_is_cut_off_sends_its_clients_to_the_others(self) -> None:
         """librdkafka 2.0.2 asked a leader that was cut off again and again, for as long as its connection was open."""
-        self.cluster.flags += ["--no-new-logs"]
+        self.cluster.flags += ["--no-new-topics"]
         nodes = self.cluster.start(2)
         leader = self.cluster.wait_until_whole(2)
         survivor = next(node for node in nodes if node is not leader)
@@ -335,54 +332,20 @@ class KafkaWithoutLeader(WithClients):
 
 @with_older_release
 class KafkaDuringUpgrade(WithClients):
-    def upgrade_member(self, node: Node) -> None:
-        node.stop(signal.SIGTERM)
-        node.start("--clusterip", self.cluster.running()[0].address)
-        self.cluster.wait_until_whole(3)
-
-    def test_clients_read_messages_and_writers_wait_until_all_members_are_new(self) -> None:
-        new = self.cluster.programs
-        self.cluster.programs = OLD_PROGRAMS
-        first, second, last = self.cluster.start(3)
-        self.append(self.cluster.wait_until_whole(3), "old")
-        speaks_kafka = curl(last, "/v1/logs").status == 200
-        # Topic configs were released together with transactions.
-        stores_configs = curl(last, "/v1/transactions").status == 200
+    def test_clients_write_and_read_under_a_leader_of_either_release(self) -> None:
+        assert OLD_PROGRAMS
+        new, self.cluster.programs = self.cluster.programs, OLD_PROGRAMS
+        older, newer = self.cluster.start(2)
         self.cluster.programs = new
-        for node in (first, second):
-            self.upgrade_member(node)
-        self.move_leader(last)
-        if speaks_kafka:
-            self.assertEqual(last.id, self.connect(first, "messages").describe()["parts"][0]["leader"])
-            self.assertEqual([(0, b"old")], messages_in(self.connect(last, "messages").fetch(0)["records"]))
-            topic_id = self.connect(first, "orders").describe()["id"]
-            self.assertEqual(0 if stores_configs else POLICY, self.set_a_config(first))
-        else:
-            self.check_that_writers_wait_for(last, first, second)
-
-        self.upgrade_member(last)
-        client = self.connect(self.cluster.wait_for_leader(), "messages")
-        until(lambda: client.produce(batch([b"new"]))["error"] == 0, "the batch is taken")
-        self.assertEqual([(0, b"old"), (1, b"new")], messages_in(client.fetch(0)["records"]))
-        self.assertEqual(0, self.set_a_config(first))
-        if speaks_kafka:
-            self.assertEqual(topic_id, self.connect(first, "orders").describe()["id"])
-
-    def set_a_config(self, node: Node) -> int:
-        resource = {"name": "messages", "settings": [{"name": "segment.ms", "value": "5"}]}
-        return int(self.connect(node).ask(ALTER_CONFIGS, 2, resources=[resource])["resources"][0]["error"])
-
-    def check_that_writers_wait_for(self, last: Node, first: Node, second: Node) -> None:
-        client = self.connect(first, "messages")
-        answer = client.ask(METADATA, 12, topics=None)
-        self.assertEqual(([first.id, second.id], NO_LEADER),
-                         ([broker["id"] for broker in answer["brokers"]], part_in(answer)["error"]))
-
-        self.move_leader(first)
-        self.assertEqual(first.id, client.describe()["parts"][0]["leader"])
-        self.assertEqual([(0, b"old")], messages_in(client.fetch(0)["records"]))
-        refused = client.produce(batch([b"new"]))
-        self.assertEqual(NOT_ENOUGH, refused["error"])
-        self.assertIn(f"node {last.id} ({last.address}) runs an older release", refused["message"])
-        self.assertEqual(NO_LEADER, self.connect(first, "orders").describe()["error"])
-        until(lambda: "cannot create the topic orders" in first.said(), "the node says why")
+        newer.stop()
+        newer.start()
+        self.cluster.wait_until_whole(2)
+        stored = []
+        for leader, follower in ((older, newer), (newer, older)):
+            self.move_leader(leader)
+            until(lambda: self.connect(follower, "messages").describe()["parts"][0]["leader"] == leader.id,
+                  "the follower names the leader")
+            client = self.connect(leader, "messages")
+            stored.append(leader.name.encode())
+            self.assertEqual(0, client.produce(batch(stored[-1:]))["error"])
+            self.assertEqual(list(enumerate(stored)), messages_in(client.fetch(0)["records"]))

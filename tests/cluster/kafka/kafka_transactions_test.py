@@ -332,8 +332,7 @@ class KafkaTransactionFailover(WithTransactions):
                 return None
         self.assertEqual((NOT_COORDINATOR, LOADING), until(codes, "the last member responds"))
 
-    def test_open_transactions_outlast_the_restarts_of_an_upgrade(self) -> None:
-        """No older release has transactions, so each member restarts with the same program."""
+    def test_open_transactions_outlast_a_rolling_restart(self) -> None:
         self.cluster.start(3)
         self.leader = self.cluster.wait_until_whole(3)
         kept, dropped = self.start_producer(), self.start_producer(suffix="2")

@@ -4,24 +4,20 @@ import itertools
 import os
 import re
 import signal
-import time
 
 from backup_test import BackupTest
 from case import OLD_PROGRAMS, programs, thorough, with_older_release
 from full_disk_test import SMALL, SmallDisk
 from harness import network, packets
-from harness.cluster import Node
-from harness.curl import curl
 from harness.waiting import until
-from kafka_test import FOR_EVER_MS, POLICY, STORAGE_ERROR, one_part, part_in
+from kafka_test import FOR_EVER_MS, STORAGE_ERROR, one_part, part_in
 from logs_restored_test import call
-from queue_case import LONG_LOCKS, QueueTest, attempts_of, values_of
+from queue_case import QueueTest, attempts_of
 from small_kafka import API_VERSIONS, PRODUCE, batch
-from small_kafka_groups import FIND_COORDINATOR, LIST_GROUPS, OFFSET_COMMIT, Member, codes_in, commit
-from small_kafka_share import (ACCEPT, COORDINATOR_NOT_AVAILABLE, DESCRIBE_SHARE_OFFSETS, EARLIEST, INVALID_REQUEST,
-                               NOT_LEADER, REJECT, RELEASE, RENEW, SHARE_ACKNOWLEDGE, SHARE_DESCRIBE, SHARE_FETCH,
-                               UNKNOWN_MEMBER_ID, Job, Worker, acknowledgements, configure, error_in, group_configs,
-                               jobs_in, reset)
+from small_kafka_groups import LIST_GROUPS, OFFSET_COMMIT, Member, codes_in, commit
+from small_kafka_share import (ACCEPT, DESCRIBE_SHARE_OFFSETS, INVALID_REQUEST, NOT_LEADER, REJECT, RELEASE, RENEW,
+                               SHARE_ACKNOWLEDGE, SHARE_DESCRIBE, UNKNOWN_MEMBER_ID, Job, Worker, acknowledgements,
+                               error_in, group_configs, jobs_in)
 
 SHARE_LEVEL = 9
 # An election that no test has asked for would void the workers' locks.
@@ -295,9 +291,8 @@ class QueueWithoutSpace(FullDiskQueueTest):
 
 
 class LevelTest(QueueTest):
-    def level(self, at: Node | None = None) -> int:
-        """Some older releases do not report the level, so a test of a mixed cluster names a newer member."""
-        status = self.cluster.ctl("status", at=at or self.cluster.wait_until_serving()).stdout.decode()
+    def level(self) -> int:
+        status = self.cluster.ctl("status", at=self.cluster.wait_until_serving()).stdout.decode()
         return int(re.findall(r"; level (\d+)", status)[0])
 
 
@@ -322,47 +317,6 @@ class QueueLevel(LevelTest):
 
 @with_older_release
 class QueueUpgrade(LevelTest):
-    def has_coordinator(self) -> bool:
-        return not self.ask(FIND_COORDINATOR, 3, key=self.name)["error"]
-
-    def has_share_groups(self, only_member: Node) -> bool:
-        """The first releases have no topics, and do not speak Kafka's protocol."""
-        return (curl(only_member, "/v1/logs").status == 200
-                and any(known["key"] == SHARE_FETCH.key for known in self.ask(API_VERSIONS, 0)["calls"]))
-
-    def test_workers_and_configs_wait_for_the_last_older_member(self) -> None:
-        self.cluster.flags = STEADY
-        new, self.cluster.programs = self.cluster.programs, OLD_PROGRAMS
-        older = self.cluster.add_node()
-        has_topics = curl(older, "/v1/logs").status == 200
-        has_share_groups = self.has_share_groups(older)
-        self.cluster.programs = new
-        _, leader, follower = self.cluster.start(2)
-        self.cluster.wait_until_whole(3)
-        self.move_leader(leader)
-        worker = self.worker()
-        # Beside a member of the first releases, no group has a coordinator.
-        until(lambda: self.has_coordinator() or not has_topics, "the group has a coordinator")
-        if has_topics and not has_share_groups:
-            began = time.monotonic()
-            self.assertEqual(COORDINATOR_NOT_AVAILABLE, worker.heartbeat())
-            self.assertGreater(time.monotonic() - began, 0.5, "the heartbeat is held, so that clients do not spin")
-            for node in (leader, follower):
-                self.assertEqual(POLICY, configure(self.connect(node), self.name, EARLIEST))
-            self.assertNotEqual(0, reset(self.connect(), self.name, "messages", 0))
-            self.assertLess(self.level(), SHARE_LEVEL)
-        offset = self.append(leader, "the older member still follows")
-        until(lambda: older.status()["next_offset"] > offset, "the older member has the message")
-        older.stop()
-        older.start()
-        self.cluster.wait_until_whole(3)
-        until(lambda: self.has_coordinator() and worker.heartbeat() == 0, "the worker joins")
-        self.configure(LONG_LOCKS)
-        self.create_topic(self.name)
-        self.produce(b"job")
-        self.assertEqual([b"job"], values_of(jobs := worker.join().take(1)))
-        self.assertEqual(0, worker.acknowledge(jobs))
-
     def work_one_round(self, number: int) -> None:
         """Finishes the job that the previous round has released, and accepts, rejects and releases a new job each."""
         kinds = {f"{name} {number}".encode(): kind
@@ -384,11 +338,8 @@ class QueueUpgrade(LevelTest):
     def test_a_queue_continues_through_an_upgrade_and_back(self) -> None:
         self.cluster.flags = STEADY
         new, self.cluster.programs = self.cluster.programs, OLD_PROGRAMS
-        if not self.has_share_groups(self.cluster.add_node()):
-            # Such a release has no queue to continue, and CI would count a skipped test as failed.
-            return
-        nodes = self.cluster.start(2)
-        # tools/test builds only the node of a release, so bellwetherctl is always the new one.
+        nodes = self.cluster.start(3)
+        # Clients are upgraded first, so bellwetherctl is always the new one.
         self.cluster.programs = new
         self.create_queue().close()
         self.enable_dead_letters()

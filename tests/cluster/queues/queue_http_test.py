@@ -3,15 +3,13 @@ import select
 import time
 
 from backup_test import BackupTest
-from case import OLD_PROGRAMS, SharedClusterTest, with_older_release
+from case import SharedClusterTest
 from harness.cluster import Node
-from harness.curl import curl
 from harness.waiting import until
 from http_worker import HttpWorker, TakenJob
 from kafka_queue_failures_test import SHARE_LEVEL, STEADY, FullDiskQueueTest, LevelTest
-from kafka_test import POLICY
 from queue_case import LONG_LOCKS, QueueTest, attempts_of, values_of
-from small_kafka_share import RELEASE, configure
+from small_kafka_share import RELEASE
 
 JOBS_LEVEL = 10
 ACTIONS = ("accept", "release", "reject", "renew")
@@ -187,30 +185,3 @@ class HttpWorkersOnBadDays(HttpQueueTest, FullDiskQueueTest, BackupTest, LevelTe
         self.fill_disk()
         self.assertEqual([200, 200], [worker.settle("accept", first), worker.settle("accept", worker.take())])
         self.assertEqual(0, self.described("lag"))
-
-
-@with_older_release
-class HttpWorkersUpgrade(HttpQueueTest, LevelTest):
-    def test_calls_and_configs_wait_for_the_last_older_member(self) -> None:
-        self.cluster.flags = STEADY
-        new, self.cluster.programs = self.cluster.programs, OLD_PROGRAMS
-        older = self.cluster.add_node()
-        # The first releases have no topics, and later ones have HTTP workers themselves.
-        lacks_only_workers = (curl(older, "/v1/logs").status == 200
-                              and HttpWorker(older.address, "any", "messages").post("accept") != 400)
-        self.cluster.programs = new
-        _, leader, follower = self.cluster.start(2)
-        self.cluster.wait_until_whole(3)
-        worker = HttpWorker(follower.address, self.name, "messages")
-        self.append(older, "job")
-        for node in (older, leader) if lacks_only_workers else ():
-            self.move_leader(node)
-            self.assertNotEqual(200, worker.post("take"))
-            self.assertRegex(str(worker.last), "upgrade|older")
-            self.assertEqual(POLICY, configure(self.connect(follower), self.name, {"share.retry.backoff.ms": 1}))
-            self.assertLess(self.level(follower), JOBS_LEVEL)
-        older.stop()
-        older.start()
-        self.cluster.wait_until_whole(3)
-        until(lambda: worker.post("take") == 200, "the call is served")
-        self.assertEqual({"job": 1}, attempts_in(worker.last))

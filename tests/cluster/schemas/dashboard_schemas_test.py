@@ -105,15 +105,6 @@ class DashboardSchemas(dashboard_test.InBrowser):
                          [row[4] for row in page.rows("Messages") if len(row) > 1])
         self.assertEqual(3, page.value("calls"))
 
-    def test_shows_bytes_at_a_member_without_a_registry(self) -> None:
-        produce(self.leader, "older", (self.key, payment(self.payment_id, "")))
-        self.page.value("window.rewrite = (target, options) => ['./v1/unknown', options]")
-        page = self.show("older?open=0", ".details", "older release without a schema registry")
-        self.assertRegex(page.rows("Messages")[0][4], "^hex 00 ")
-        page.click("Schemas")
-        self.see(page, "#view .empty", "older release without a schema registry")
-        self.assertEqual("", page.text("#problem"))
-
     def test_shows_a_topics_subjects_with_their_versions_and_references(self) -> None:
         produce(self.leader, "orders", (None, b"any"))
         page = self.show("orders?tab=schemas", "#view .empty", "This topic has no schemas")

@@ -6,7 +6,7 @@ import pty
 import subprocess
 from typing import Any
 
-from case import OLD_PROGRAMS, ClusterTest, SharedClusterTest, with_older_release
+from case import SharedClusterTest
 from harness.curl import curl
 from interceptor import Interceptor
 from payments import PAYMENT, PAYMENT_START, avro_bytes, payment, produce
@@ -97,17 +97,6 @@ class TailDecode(SharedClusterTest):
         self.assertIn(b'"once"', self.tail("grouped", "--group", "g", "--decode")[0])
         self.assertEqual(b"", self.tail("grouped", "--group", "g", "--decode")[0])
 
-    def test_passes_over_a_member_without_a_registry(self) -> None:
-        produce(self.leader, "upgrading", (None, payment(self.payment_id, "new")))
-        missing = (404, {"message": "there is nothing at /v1/decode"})
-        with Interceptor(self.leader, lambda request: missing if request == "POST /v1/decode" else None) as proxy:
-            alone = self.cluster.ctl("tail", "--topic", "upgrading", "--decode", at=proxy)
-            out = self.tail("upgrading", "--decode", "--clusterip", self.leader.address, at=proxy)[0]
-        self.assertEqual((1, b""), (alone.returncode, alone.stdout))
-        self.assertIn(f"{proxy.address} has an older release without a schema registry", alone.stderr.decode())
-        self.assertIn(b'"note":"new"', out)
-        self.assertEqual(2, proxy.requests.count("POST /v1/decode"))
-
     def test_import_ignores_the_decoded_fields_however_deep_they_are(self) -> None:
         chain = self.registry.register("deep-value", record("Link", {"name": "next", "type": ["null", "Link"]}))
         produce(self.leader, "deep", (self.key, framed(chain, zigzag(1) * 50 + zigzag(0))))
@@ -117,17 +106,3 @@ class TailDecode(SharedClusterTest):
         self.assertEqual(0, done.returncode, done.stderr)
         original, copy = (curl(self.leader, f"/v1/topics/{topic}/messages").json() for topic in ("deep", "copy"))
         self.assertEqual({**original, "time": None}, {**copy, "time": None})
-
-
-@with_older_release
-class SchemaToolsAtAnOlderMember(ClusterTest):
-    def test_say_that_it_has_no_registry(self) -> None:
-        new = self.cluster.programs
-        self.cluster.programs = OLD_PROGRAMS
-        [node] = self.cluster.start(1)
-        self.cluster.programs = new
-        self.assertEqual(200, curl(node, "/v1/messages", "--data-binary", "@-", stdin=framed(1, b"a")).status)
-        for command in (("tail", "--decode"), ("import", "--registry", f"http://{node.address}")):
-            done = self.cluster.ctl(*command)
-            self.assertEqual((1, b""), (done.returncode, done.stdout))
-            self.assertIn(f"{node.address} has an older release without a schema registry", done.stderr.decode())

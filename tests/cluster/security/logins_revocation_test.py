@@ -153,7 +153,7 @@ class RevokedLogin(LoginsTest):
 
 @with_older_release
 class RevokedLoginInAnUpgrade(LoginsTest):
-    def check_that_nothing_waits(self) -> None:
+    def test_it_holds_under_a_leader_of_either_release(self) -> None:
         self.accept_logins()
         new = self.cluster.programs
         self.cluster.programs = OLD_PROGRAMS
@@ -167,36 +167,3 @@ class RevokedLoginInAnUpgrade(LoginsTest):
             until(lambda: all("was revoked" in refusal(node, self.ann) for node in nodes), "both refuse it")
             self.revoke("sso:ann", "--undo")
             self.wait_until_served(self.ann, *nodes)
-
-    def test_it_waits_for_the_last_member_whoever_leads(self) -> None:
-        known = subprocess.run([f"{OLD_PROGRAMS}/bellwether-node", "--help"], capture_output=True, text=True,
-                               timeout=60).stdout
-        if "--logins" in known:
-            return self.check_that_nothing_waits()
-        if "--secret" not in known:
-            # Such a release has no mixed cluster to try, and CI would count a skipped test as failed.
-            return
-        new = self.cluster.programs
-        self.cluster.programs = OLD_PROGRAMS
-        older = self.cluster.add_node()
-        self.cluster.programs = new
-        self.accept_logins()
-        newer = self.cluster.add_node()
-        self.wait_until_served(self.ann, newer)
-        for leader in (older, newer):
-            self.move_leader(leader)
-            for undo in (False, True):
-                request = {"type": "revoke", "name": "sso:ann", "undo": undo}
-                refused = until(lambda: [one for one in [newer.ask(request)] if one.get("code") == "version"],
-                                "it is refused")
-                self.assertIn(f"node {older.id}", refused[0]["message"])
-                self.assertEqual("error", older.ask(request)["type"])
-            self.assertIn("older release", self.revoke("sso:ann", status=1))
-            self.assertEqual("", refusal(newer, self.ann))
-        self.assertIn("only for logins", self.revoke("billing", "--undo", status=1))
-
-        older.stop()
-        older.start()
-        self.cluster.wait_until_whole(2)
-        until(lambda: self.cluster.ctl("revoke", "sso:ann").returncode == 0, "the login is revoked")
-        until(lambda: all("was revoked" in refusal(node, self.ann) for node in (older, newer)), "both refuse it")
