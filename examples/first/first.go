@@ -37,7 +37,7 @@ func call(method, path, body string, headers ...string) string {
 
 func main() {
 	fmt.Println(call("POST", "messages", "hello", "Idempotency-Key", "greeting-1"))
-	fmt.Println(call("GET", "messages?from=0&limit=1", ""))
+	fmt.Println(call("GET", "messages?offset=0&limit=1", ""))
 	call("PUT", "kv/app/limit", "5")
 	fmt.Println(call("GET", "kv/app/limit?raw", ""))
 

@@ -12,7 +12,7 @@ def call(method, path, body="", headers=None):
 
 
 print(call("POST", "messages", "hello", {"Idempotency-Key": "greeting-1"}))
-print(call("GET", "messages?from=0&limit=1"))
+print(call("GET", "messages?offset=0&limit=1"))
 call("PUT", "kv/app/limit", "5")
 print(call("GET", "kv/app/limit?raw"))
 

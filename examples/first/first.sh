@@ -3,7 +3,7 @@
 set -e
 export URL=http://127.0.0.1:18001/v1
 curl -fsS -d hello -H 'Idempotency-Key: greeting-1' "$URL/messages"
-curl -fsS "$URL/messages?from=0&limit=1"
+curl -fsS "$URL/messages?offset=0&limit=1"
 curl -fsS -o /dev/null -X PUT -d 5 "$URL/kv/app/limit"
 curl -fsS -w '\n' "$URL/kv/app/limit?raw"
 

@@ -13,7 +13,7 @@ let current = 0;
 async function store(number, order) {
   const end = Date.now() + 30_000;
   for (let member = current; ; member = (member + 1) % members.length) {
-    const answer = await fetch(`http://${members[member]}/v1/logs/orders/messages`, {
+    const answer = await fetch(`http://${members[member]}/v1/topics/orders/messages`, {
       method: "POST",
       headers: { "Idempotency-Key": number },
       body: order,

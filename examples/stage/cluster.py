@@ -89,5 +89,5 @@ class Cluster:
         return json.loads(self.call("GET", path))
 
     def messages(self, log: str, query: str = "") -> list[str]:
-        lines = self.call("GET", f"/v1/logs/{log}/messages{query}").splitlines()
+        lines = self.call("GET", f"/v1/topics/{log}/messages{query}").splitlines()
         return [json.loads(line)["message"] for line in lines]

@@ -96,7 +96,7 @@ class Worker(Scene):
         self.until_billed(0)
 
     def append(self, *orders: str) -> None:
-        self.cluster.call("POST", "/v1/logs/orders/messages?lines", "\n".join(orders), {"Idempotency-Key": orders[0]})
+        self.cluster.call("POST", "/v1/topics/orders/messages?lines", "\n".join(orders), {"Idempotency-Key": orders[0]})
 
     def until_billed(self, number: int) -> None:
         self.worker.until(lambda: f"billed order {number}" in self.worker.lines[-10:], f"has billed order {number}")
@@ -129,7 +129,7 @@ class Worker(Scene):
 
 class Invoices(Worker):
     def begin(self) -> None:
-        self.cluster.call("PUT", "/v1/logs/invoices")
+        self.cluster.call("PUT", "/v1/topics/invoices")
         super().begin()
 
     def invoiced(self, query: str = "") -> list[str]:

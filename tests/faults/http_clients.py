@@ -118,7 +118,7 @@ class HttpReader(Reader):
     def read_from(self, start):
         connection = http.client.HTTPConnection(self.anyone(), timeout=ANSWER_WITHIN_S)
         try:
-            connection.request("GET", f"/v1/messages?from={start}")
+            connection.request("GET", f"/v1/messages?offset={start}")
             reply = connection.getresponse()
             text = reply.read()
             if reply.status != 200:
@@ -157,7 +157,7 @@ class HttpFollower(Follower):
         if self.messages and self.random.random() < 0.5:
             path, headers = "/v1/messages", {"Accept": "text/event-stream", "Last-Event-ID": str(len(self.messages) - 1)}
         else:
-            path, headers = f"/v1/messages?from={len(self.messages)}&follow=true", {}
+            path, headers = f"/v1/messages?offset={len(self.messages)}&follow=true", {}
         self.connection.request("GET", path, headers=headers)
         self.reply = self.connection.getresponse()
         if self.reply.status != 200:

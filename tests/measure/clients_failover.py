@@ -184,12 +184,12 @@ class Client:
 
     def wait_for_commits(self) -> None:
         def behind() -> object:
-            return curl(self.cluster.wait_for_leader(), f"/v1/readers/{self.log}").json().get("behind")
+            return curl(self.cluster.wait_for_leader(), f"/v1/groups/{self.log}").json().get("lag")
         self.wait(lambda: behind() == 0, "the commits have reached the end", time.monotonic())
 
     def check_log(self) -> str:
         """Returns the figures of the client."""
-        first, *others = (curl(node, f"/v1/logs/{self.log}/messages?from=0").body for node in self.cluster.nodes)
+        first, *others = (curl(node, f"/v1/topics/{self.log}/messages?offset=0").body for node in self.cluster.nodes)
         assert all(other == first for other in others), "the members have different logs"
         stored = [json.loads(line) for line in first.splitlines()]
         given = self.given()
@@ -197,7 +197,7 @@ class Client:
         numbers = collections.defaultdict(list)
         for line in stored:
             producer, number, _ = line["message"].split("-")
-            numbers[producer, line["part"]].append(int(number))
+            numbers[producer, line["partition"]].append(int(number))
         doubled = len(stored) - len(given)
         if self.idempotent:
             assert doubled == 0, f"{doubled} of {len(given)} messages are stored twice"

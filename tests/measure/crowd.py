@@ -15,7 +15,7 @@ import rig
 from harness.cluster import Cluster
 from harness.waiting import until
 
-READ = b"GET /v1/messages?follow=true&from=%d HTTP/1.1\r\nHost: x\r\nAccept: text/event-stream\r\n\r\n"
+READ = b"GET /v1/messages?follow=true&offset=%d HTTP/1.1\r\nHost: x\r\nAccept: text/event-stream\r\n\r\n"
 LEFT = 40  # places for members, for the one that appends, and for a scrape
 
 

@@ -28,7 +28,7 @@ FAULTS = ["dead", "slow-syncs", "slow-disk", "slow-link", "delay", "loss", "mtu"
 LOADS = ["steady", "flood"]
 SETTLE_S = 5
 READ_MB = 4
-READ: Request = (f"/v1/topics/old/messages?from=0&limit={READ_MB}", None)
+READ: Request = (f"/v1/topics/old/messages?offset=0&limit={READ_MB}", None)
 
 
 @dataclasses.dataclass(frozen=True)

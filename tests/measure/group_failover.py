@@ -46,7 +46,7 @@ def count_assignments(consumers: list[Program]) -> int:
 def check_log(cluster: Cluster, stored: list[str]) -> None:
     cluster.wait_until_whole(len(cluster.nodes))
     for node in cluster.nodes:
-        found = collections.Counter(cluster.ctl("tail", "--log", LOG, at=node).stdout.decode().split())
+        found = collections.Counter(cluster.ctl("tail", "--topic", LOG, at=node).stdout.decode().split())
         wanted = collections.Counter(stored)
         lacking, surplus = list(wanted - found), list(found - wanted)
         assert not lacking and not surplus, f"{node.name} lacks {lacking[:9]}, and has {surplus[:9]} too often"
@@ -57,7 +57,7 @@ def measure(cluster: Cluster, kills: int, strategy: str = "range") -> Figures:
     cluster.start(3)
     make_log(cluster, LOG, PARTS)
     consumers = [Program.of_kafka(cluster, strategy, LOG, "billing") for _ in range(3)]
-    native = Program(cluster, [cluster.program("bellwetherctl"), "tail", "--log", LOG, "--follow",
+    native = Program(cluster, [cluster.program("bellwetherctl"), "tail", "--topic", LOG, "--follow",
                                "--clusterip", ",".join(node.address for node in cluster.nodes)])
     wait_until_shared(consumers, PARTS)
     settled = count_assignments(consumers)

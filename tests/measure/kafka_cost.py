@@ -91,7 +91,7 @@ class Stand:
             with open(lines, "wb") as file:
                 file.writelines((b"%d" % chance.getrandbits(64)).ljust(MESSAGE_BYTES, b"x") + b"\n"
                                 for _ in range(messages))
-        self.cluster.ctl("log", log, "--parts", "1").check_returncode()
+        self.cluster.ctl("topic", log, "--partitions", "1").check_returncode()
         return self.kcat(messages, "-P", "-t", log, "-X", "acks=all", "-X", "enable.idempotence=true",
                          "-X", f"compression.codec={compression}", "-l", lines)
 
@@ -101,8 +101,8 @@ class Stand:
 
     def batches(self) -> list[Row]:
         native, own, kcat, *packed = self.in_turns(
-            lambda: self.bench("--log", "native", *BATCHES),
-            lambda: self.bench("--log", "own", "--protocol", "kafka", *BATCHES),
+            lambda: self.bench("--topic", "native", *BATCHES),
+            lambda: self.bench("--topic", "own", "--protocol", "kafka", *BATCHES),
             *(functools.partial(self.produce, "librdkafka", self.options.messages, compression)
               for compression in ("none", *COMPRESSIONS)))
 
@@ -118,14 +118,14 @@ class Stand:
                 *((f"the same with {name}", compared(rounds), "") for name, rounds in zip(COMPRESSIONS, packed))]
 
     def single(self) -> list[Row]:
-        native, kafka = self.in_turns(lambda: self.bench("--log", "native"),
-                                      lambda: self.bench("--log", "own", "--protocol", "kafka"))
+        native, kafka = self.in_turns(lambda: self.bench("--topic", "native"),
+                                      lambda: self.bench("--topic", "own", "--protocol", "kafka"))
         figures = f"p50 {middle(kafka, 'p50_us'):.0f} µs, native {middle(native, 'p50_us'):.0f} µs"
         return [("one message at a time", f"{figures}: {ratio(kafka, native, 'p50_us')} times", "at most 1.2 times")]
 
     def end(self) -> list[Row]:
         """The producer's acknowledgement stands for the moment of the decision, which comes just before it."""
-        self.cluster.ctl("log", "end", "--parts", "1").check_returncode()
+        self.cluster.ctl("topic", "end", "--partitions", "1").check_returncode()
         consumer = confluent_kafka.Consumer({"bootstrap.servers": self.leader.address, "group.id": "unused",
                                              "enable.auto.commit": False})
         consumer.assign([confluent_kafka.TopicPartition("end", 0, 0)])
@@ -182,7 +182,7 @@ class Stand:
         flags = {"peer": "nats", "connections": connections, "window": window, "size": MESSAGE_BYTES,
                  "warm-up": f"{seconds / 4}s"}
         ours, theirs = self.in_turns(
-            lambda: self.bench("--log", "native", "--connections", connections, "--window", window),
+            lambda: self.bench("--topic", "native", "--connections", connections, "--window", window),
             lambda: rig.peer_load(self.options.bin, nats, seconds, flags))
 
         def figures(rounds: list[dict[str, float]]) -> str:
@@ -206,7 +206,7 @@ class Stand:
     def read(self, name: str, node: Node) -> float:
         """Reads the whole log at the node, and returns the seconds that this took."""
         began = time.monotonic()
-        lines = self.cluster.ctl("tail", "--log", name, at=node).stdout.count(b"\n")
+        lines = self.cluster.ctl("tail", "--topic", name, at=node).stdout.count(b"\n")
         if lines != self.options.history:
             raise AssertionError(f"{name} has {lines} messages")
         return time.monotonic() - began
@@ -282,7 +282,7 @@ def main() -> None:
     parser.add_argument("--backlog-mb", type=int, default=1000, help="that a consumer finds")
     parser.add_argument("--logs", type=int, default=1000, help="of which one is read")
     parser.add_argument("--history", type=int, default=3600, help="messages in each of these logs")
-    parser.add_argument("--former-bin", type=pathlib.Path, help="the folder of a bellwether-node without named logs")
+    parser.add_argument("--former-bin", type=pathlib.Path, help="the folder of another build to compare with")
     parser.add_argument("--pairs", type=int, choices=T_OF_PAIRS, default=10, help="of clusters of the two builds")
     parser.add_argument("--pair-seconds", type=float, default=6.4, help="of each load on a pair of the two builds")
     options = parser.parse_args()

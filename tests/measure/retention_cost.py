@@ -78,7 +78,7 @@ def run(arguments: argparse.Namespace, replay: str) -> float:
         leader = cluster.wait_until_whole(arguments.nodes)
         for topic in range(arguments.topics):
             retain_ms = arguments.retain_ms[topic % len(arguments.retain_ms)]
-            call(leader, "PUT", f"logs/passing-{topic}", f'{{"retain_ms": {retain_ms}, "parts": 250}}')
+            call(leader, "PUT", f"topics/passing-{topic}", f'{{"retention_ms": {retain_ms}, "partitions": 250}}')
         with concurrent.futures.ThreadPoolExecutor() as pool:
             load = pool.submit(produce, cluster, arguments)
             for _ in range(arguments.kills):

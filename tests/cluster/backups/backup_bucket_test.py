@@ -103,7 +103,7 @@ class BucketBackup(BucketTest):
 
     def test_a_hanging_bucket_holds_up_no_write_and_gets_nothing_twice(self) -> None:
         node = self.cluster.add_node("--replay-bytes", "0")
-        call(node, "PUT", "topics/metrics", '{"retain_ms": 1000}')
+        call(node, "PUT", "topics/metrics", '{"retention_ms": 1000}')
         call(node, "POST", "topics/audit/messages", "a" * 4 * MIB)
         self.wait_for_backup(node)
         self.server.process.send_signal(signal.SIGSTOP)

@@ -13,7 +13,7 @@ from logs_restored_test import call
 
 
 def everything(node: Node) -> list[Any]:
-    topics = [call(node, "GET", f"logs/{topic}/messages") for topic in ("audit", "users", "metrics", "messages")]
+    topics = [call(node, "GET", f"topics/{topic}/messages") for topic in ("audit", "users", "metrics", "messages")]
     return [*topics, call(node, "GET", "kv/?recurse")]
 
 
@@ -28,7 +28,7 @@ def rest_of(stream: Connection) -> str:
 class BackupAcrossAGap(BackupTest):
     def write(self, node: Node, value: str) -> None:
         for path in ("audit/messages", "messages/messages", "users/messages?key=last", f"users/messages?key={value}"):
-            call(node, "POST", f"logs/{path}", value)
+            call(node, "POST", f"topics/{path}", value)
         call(node, "PUT", f"kv/{value}", value)
         until(lambda: len(values(node, "users")) == len(values(node, "audit")) + 1, "the topic is compacted")
 
@@ -36,13 +36,13 @@ class BackupAcrossAGap(BackupTest):
         self.cluster.flags = ["--quiet", "--replay-bytes", "0"]
         [node] = self.cluster.start(1)
         configure(node, "users", AT_ONCE)
-        call(node, "PUT", "logs/metrics", '{"retain_ms": 1000}')
+        call(node, "PUT", "topics/metrics", '{"retention_ms": 1000}')
         self.write(node, "before")
         self.back_up()
         self.write(node, "within")
         with Connection(node.address) as stream:
             for count in range(36):
-                call(node, "POST", "logs/metrics/messages", "m" * 2 * MIB)
+                call(node, "POST", "topics/metrics/messages", "m" * 2 * MIB)
                 # The base passes this run, because nobody reads its response for now.
                 if count == 28:
                     stream.request({"type": "backup", "level": 5})
@@ -59,7 +59,7 @@ class BackupAcrossAGap(BackupTest):
             self.assertEqual(0, json.loads(self.ctl("check", folder, "--json"))["first_offset"])
             restored = self.restore("--no-retention", folder=folder)
             self.assertEqual(expected, everything(restored))
-            self.assertFalse(call(restored, "GET", "logs/metrics")[0]["retain_ms"])
+            self.assertFalse(call(restored, "GET", "topics/metrics")[0]["retention_ms"])
             restored.stop()
             self.assertIn(".packed", self.ctl("inspect", restored.data, "--verify"))
             self.assertEqual("before\nwithin\nafter\n", self.ctl("inspect", restored.data, "--dump", "0", "3"))
@@ -74,7 +74,7 @@ class BackupAcrossAGap(BackupTest):
         self.cluster.flags = ["--quiet", "--retain-bytes", "64M"]
         [node] = self.cluster.start(1)
         for count in range(100):
-            call(node, "POST", "logs/metrics/messages", "m" * 2 * MIB)
+            call(node, "POST", "topics/metrics/messages", "m" * 2 * MIB)
             call(node, "POST", "messages", str(count))
         until(lambda: oldest_segment(node) > 1, "the first segment is gone")
         self.back_up()
@@ -89,10 +89,10 @@ class BackupAcrossAGap(BackupTest):
         def write(megabytes: int) -> None:
             oldest = oldest_segment(node)
             for _ in range(megabytes // 2):
-                call(node, "POST", "logs/metrics/messages", "m" * 2 * MIB)
+                call(node, "POST", "topics/metrics/messages", "m" * 2 * MIB)
             until(lambda: oldest_segment(node) > oldest, "a segment is gone")
         node = self.cluster.add_node("--quiet", "--replay-bytes", "0")
-        call(node, "PUT", "logs/metrics", '{"retain_ms": 1000}')
+        call(node, "PUT", "topics/metrics", '{"retention_ms": 1000}')
         write(120)
         with Connection(node.address) as stream:
             stream.send({"type": "backup", "level": 5})

@@ -28,31 +28,31 @@ def call(node: Node, method: str, path: str, body: str = "", timeout_s: float = 
 
 def ends_of(node: Node, topic: str = "orders") -> list[int]:
     """Returns the offset that the next message of each partition gets."""
-    return [partition["next"] for partition in call(node, "GET", f"logs/{topic}")[0]["offsets"]]
+    return [partition["next"] for partition in call(node, "GET", f"topics/{topic}")[0]["offsets"]]
 
 
 def orders(node: Node, query: str = "") -> list[tuple[int, int, str]]:
-    lines = call(node, "GET", f"logs/orders/messages{query}")
-    return [(line["part"], line["offset"], line["message"]) for line in lines]
+    lines = call(node, "GET", f"topics/orders/messages{query}")
+    return [(line["partition"], line["offset"], line["message"]) for line in lines]
 
 
 class LogsRestored(BackupTest):
     STORED = [(0, 0, "a"), (0, 1, "b"), (1, 0, "c"), (0, 2, "d")]
 
     def fill(self, node: Node) -> None:
-        call(node, "PUT", "logs/orders", '{"parts": 2}')
-        call(node, "POST", "logs/orders/messages?part=0&lines", "a\nb\n")
-        call(node, "POST", "logs/orders/messages?part=1&key=k", "c")
-        call(node, "PUT", "readers/billing/orders", '{"next": 2, "part": 0}')
+        call(node, "PUT", "topics/orders", '{"partitions": 2}')
+        call(node, "POST", "topics/orders/messages?partition=0&lines", "a\nb\n")
+        call(node, "POST", "topics/orders/messages?partition=1&key=k", "c")
+        call(node, "PUT", "groups/billing/orders", '{"offset": 2, "partition": 0}')
         call(node, "POST", "messages", "plain")
-        call(node, "POST", "logs/orders/messages?part=0", "d")
-        call(node, "PUT", "readers/resting/orders", '{"next": [3, 1]}')
+        call(node, "POST", "topics/orders/messages?partition=0", "d")
+        call(node, "PUT", "groups/resting/orders", '{"offset": [3, 1]}')
 
     def check_counts(self, node: Node, new: int) -> None:
         """The offsets that are skipped once counted as messages, and hid the last ones."""
-        self.assertEqual(4 + new, call(node, "GET", "logs/orders")[0]["messages"])
-        self.assertEqual(2 + new, call(node, "GET", "readers/billing")[0]["behind"])
-        self.assertEqual(orders(node)[-3:], orders(node, "?from=-3"))
+        self.assertEqual(4 + new, call(node, "GET", "topics/orders")[0]["messages"])
+        self.assertEqual(2 + new, call(node, "GET", "groups/billing")[0]["lag"])
+        self.assertEqual(orders(node)[-3:], orders(node, "?offset=-3"))
         with Client(node, "orders") as client:
             end = client.offset_at(-1)["offset"]
             self.assertEqual(self.gap_end + 1 if new else 3, end)
@@ -65,14 +65,14 @@ class LogsRestored(BackupTest):
         self.assertIn(self.gap_end, range(1_000_003, 1_100_000))
         self.check_counts(node, 0)
         self.assertEqual(self.STORED, orders(node))
-        self.assertEqual(0, call(node, "GET", "readers/resting")[0]["behind"])
+        self.assertEqual(0, call(node, "GET", "groups/resting")[0]["lag"])
         self.assertEqual(1, call(node, "POST", "messages", "next")[0]["offset"])
-        self.assertEqual(self.gap_end, call(node, "POST", "logs/orders/messages?part=0", "e")[0]["offset"])
+        self.assertEqual(self.gap_end, call(node, "POST", "topics/orders/messages?partition=0", "e")[0]["offset"])
         rest = [(0, 2, "d"), (0, self.gap_end, "e")]
-        self.assertEqual(rest, orders(node, "?part=0&reader=billing"))
-        self.assertEqual(rest[1:], orders(node, "?reader=resting"))
+        self.assertEqual(rest, orders(node, "?partition=0&group=billing"))
+        self.assertEqual(rest[1:], orders(node, "?group=resting"))
         # A client that had read more than is left misses nothing new.
-        self.assertEqual(rest[1:], orders(node, "?part=0&from=500"))
+        self.assertEqual(rest[1:], orders(node, "?partition=0&offset=500"))
         self.check_counts(node, 1)
         self.check_distances(node)
 
@@ -96,7 +96,8 @@ class LogsRestored(BackupTest):
         self.goes_on(restored)
         joined = self.cluster.add_node(through=restored)
         self.assertEqual(self.STORED + [(0, self.gap_end, "e")], orders(joined))
-        self.assertEqual(self.STORED[:2], orders(self.restore("--log", "orders", "--part", "1", "--to-offset", "0")))
+        earlier = self.restore("--topic", "orders", "--partition", "1", "--to-offset", "0")
+        self.assertEqual(self.STORED[:2], orders(earlier))
 
     def test_an_idempotent_producer_goes_on_after_each_restore_and_is_still_checked(self) -> None:
         """Its next batch followed those that the backup lacked, and librdkafka ended with a fatal error."""
@@ -153,25 +154,25 @@ class LogsRestored(BackupTest):
         self.fill(self.cluster.wait_for_leader())
         self.back_up()
         node = self.restore()
-        call(node, "PUT", "readers/billing/orders", '{"next": [3, 1]}')
-        call(node, "PUT", "logs/orders", '{"retain_ms": 1}')
+        call(node, "PUT", "groups/billing/orders", '{"offset": [3, 1]}')
+        call(node, "PUT", "topics/orders", '{"retention_ms": 1}')
         ends = ends_of(node)
-        until(lambda: [part["first"] for part in call(node, "GET", "logs/orders")[0]["offsets"]] == ends,
+        until(lambda: [part["first"] for part in call(node, "GET", "topics/orders")[0]["offsets"]] == ends,
               "retention has passed the gaps")
-        call(node, "PUT", "logs/orders", '{"retain_ms": 3600000}')
-        call(node, "POST", "logs/orders/messages?part=1", "new")
+        call(node, "PUT", "topics/orders", '{"retention_ms": 3600000}')
+        call(node, "POST", "topics/orders/messages?partition=1", "new")
         for reader in ("resting", "billing"):
-            self.assertEqual([(1, ends[1], "new")], orders(node, f"?reader={reader}"))
+            self.assertEqual([(1, ends[1], "new")], orders(node, f"?group={reader}"))
 
     def test_retention_does_not_pass_the_gap_of_a_part_without_old_messages(self) -> None:
         """The leader once trimmed up to the end of the gap, and a reader that had read everything lost its place."""
         self.cluster.start(1)
-        call(self.cluster.wait_for_leader(), "PUT", "logs/orders", '{"parts": 2, "retain_ms": 1}')
+        call(self.cluster.wait_for_leader(), "PUT", "topics/orders", '{"partitions": 2, "retention_ms": 1}')
         self.back_up()
         node = self.restore()
-        call(node, "POST", "logs/orders/messages?part=1", "old")
+        call(node, "POST", "topics/orders/messages?partition=1", "old")
 
         def firsts() -> list[int]:
-            return [part["first"] for part in call(node, "GET", "logs/orders")[0]["offsets"]]
+            return [part["first"] for part in call(node, "GET", "topics/orders")[0]["offsets"]]
         until(lambda: firsts()[1] == ends_of(node)[1], "the message is given up")
         self.assertEqual(0, firsts()[0])

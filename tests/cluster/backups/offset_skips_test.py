@@ -82,7 +82,7 @@ class OffsetSkips(BackupTest):
             node.kill()
             node = self.restore(*flags)
             write(node, 1, "new")
-            self.assertEqual(["new"], [text for _, _, text in orders(node, f"?part=0&from={position}")])
+            self.assertEqual(["new"], [text for _, _, text in orders(node, f"?partition=0&offset={position}")])
             self.assertLess(ends_of(node, "quiet")[0], 1_100_000)
 
     @with_apache_kafka

@@ -152,7 +152,8 @@ class TopicCopies(WithCtl, SharedClusterTest):
         self.assertIn("no topic", self.refusal(1, "export", "--topic", "wrong"))
 
     def test_import_and_http_read_a_line_alike(self) -> None:
-        text = '{"part":0,"time":"2026-12-18T10:00:00","message":""}\n{"part":0,"time":"2230-01-01","message":""}'
+        text = ('{"partition":0,"time":"2026-12-18T10:00:00","message":""}\n'
+                '{"partition":0,"time":"2230-01-01","message":""}')
         with mock.patch.dict(os.environ, TZ="JST-9"):
             self.ctl("import", "--topic", "alike", stdin=text)
         call(self.leader, "POST", "topics/alike/records", text)

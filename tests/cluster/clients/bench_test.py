@@ -58,7 +58,7 @@ class Bench(unittest.TestCase):
 
     def test_loads_a_named_log_in_both_protocols(self):
         for protocol in ("packets", "kafka"):
-            result = self.run_to_its_end("--duration", "0.5", "--warm-up", "0.2", "--log", "orders",
+            result = self.run_to_its_end("--duration", "0.5", "--warm-up", "0.2", "--topic", "orders",
                                          "--protocol", protocol, "--batch", "10", "--window", "3", "--tails", "1")
             self.assertEqual(("orders", protocol), (result["load"]["log"], result["load"]["protocol"]))
             self.assertGreater(result["acknowledged"], 0)

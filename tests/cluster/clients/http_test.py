@@ -93,7 +93,7 @@ def message_of(line):
 
 class HttpMessages(SharedClusterTest):
     def messages(self, node, query=""):
-        reply = curl(node, f"/v1/messages?from={self.begin}" + query)
+        reply = curl(node, f"/v1/messages?offset={self.begin}" + query)
         self.assertEqual((200, "application/x-ndjson"), (reply.status, reply.headers["content-type"]), reply.body)
         return [json.loads(line) for line in reply.body.splitlines()]
 
@@ -131,7 +131,7 @@ class HttpMessages(SharedClusterTest):
                 self.assertEqual(body, found)
         reply = curl(node, "/v1/messages", "--data-binary", "@-", stdin=b"x" * (8 * 1024 * 1024 - 3))
         self.assertEqual((413, "too-large"), (reply.status, reply.json()["code"]))
-        reply = curl(node, "/v1/messages?from=x")
+        reply = curl(node, "/v1/messages?offset=x")
         self.assertEqual((400, "bad-packet"), (reply.status, reply.json()["code"]))
 
     def test_are_followed_as_events_and_resumed(self):
@@ -174,7 +174,7 @@ class HttpOnce(SharedClusterTest):
         return reply.status, reply.json()
 
     def stored(self, node):
-        return [message_of(line) for line in curl(node, f"/v1/messages?from={self.begin}").body.splitlines()]
+        return [message_of(line) for line in curl(node, f"/v1/messages?offset={self.begin}").body.splitlines()]
 
     def test_under_a_producers_sequence_at_any_member_and_by_packet_as_well(self):
         leader, follower, begin = self.leader, self.followers[0], self.begin

@@ -69,13 +69,13 @@ class FirstProgram(SharedClusterTest):
                 return len(json.loads(self.ask("GET", "session/list"))) == 2
             return call(self.leader, "GET", "/v1/kv/app/limit")[0] == 200
         until(lambda: program.poll() is not None or waits(), "the program has come to the lock")
-        self.assertNotIn("I lead", self.ask("GET", f"messages?from={self.begin}"))
+        self.assertNotIn("I lead", self.ask("GET", f"messages?offset={self.begin}"))
         self.assertEqual("true", self.ask("PUT", f"kv/app/leader?release={rival}"))
         self.ask("PUT", f"session/destroy/{rival}")
 
         printed, errors = program.communicate(timeout=120)
         self.assertEqual(0, program.returncode, errors)
         self.assertRegex(printed, r"\A" + re.escape(output).replace("…", ".+") + r"\Z")
-        stored = [json.loads(line)["message"] for line in self.ask("GET", f"messages?from={self.begin}").splitlines()]
+        stored = [json.loads(line)["message"] for line in self.ask("GET", f"messages?offset={self.begin}").splitlines()]
         self.assertEqual(["I lead"] if self.begin else ["hello", "I lead"], stored)
         self.assertEqual([], json.loads(self.ask("GET", "session/list")))

@@ -81,8 +81,8 @@ class KafkaAdministration(SharedClusterTest):
 
     def logs(self) -> dict[str, tuple[int, int | None]]:
         """Returns the parts and the retention of each log, as HTTP tells them."""
-        with urllib.request.urlopen(f"http://{self.leader.address}/v1/logs", timeout=60) as answer:
-            return {log["name"]: (log["parts"], log["retain_ms"]) for log in json.load(answer)["logs"]}
+        with urllib.request.urlopen(f"http://{self.leader.address}/v1/topics", timeout=60) as answer:
+            return {log["name"]: (log["partitions"], log["retention_ms"]) for log in json.load(answer)["topics"]}
 
     def test_topics_are_made_and_removed_in_every_version(self) -> None:
         for version in range(8):

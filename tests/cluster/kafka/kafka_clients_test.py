@@ -51,7 +51,7 @@ class KafkaClients(SharedClusterTest, WithPrograms):
         return [json.loads(line) for line in output.splitlines()]
 
     def read_by_http(self, log: str) -> list[Any]:
-        return [json.loads(line) for line in curl(self.followers[0], f"/v1/logs/{log}/messages").body.splitlines()]
+        return [json.loads(line) for line in curl(self.followers[0], f"/v1/topics/{log}/messages").body.splitlines()]
 
     def test_kcat_lists_the_members_and_the_leader(self) -> None:
         listed = json.loads(self.kcat("-L", "-J"))
@@ -100,8 +100,8 @@ class KafkaClients(SharedClusterTest, WithPrograms):
             some = [["old", f"{version} {number} {'x' * 100}", []] for number in range(3)]
             self.library("kafka", "produce", "mixed", messages=some, api_version=version, compression_type="gzip")
             messages += some
-        curl(self.followers[0], "/v1/logs/mixed/messages", "-d", "by curl")
-        curl(self.followers[0], "/v1/logs/mixed/messages?key=k", "-d", "by curl")
+        curl(self.followers[0], "/v1/topics/mixed/messages", "-d", "by curl")
+        curl(self.followers[0], "/v1/topics/mixed/messages?key=k", "-d", "by curl")
         messages += [[None, "by curl", []], ["k", "by curl", []]]
 
         for name in LIBRARIES:

@@ -122,7 +122,7 @@ class KafkaAtClosedNode(SharedClusterTest):
             large = batch([b"a" * 20_000])
             refused = kafka.ask(PRODUCE, 9, topics=[{"name": "messages", "parts": [{"records": large}]}])
             self.assertEqual(NO_RIGHT, refused["topics"][0]["parts"][0]["error"])
-            self.assertEqual(0, self.cluster.ctl("append", "--log", "signed", "a").returncode)
+            self.assertEqual(0, self.cluster.ctl("append", "--topic", "signed", "a").returncode)
             self.assertEqual(["signed"], topics_seen_by(kafka))
             fetched = kafka.ask(FETCH, 11, topics=[{"name": "signed", "parts": [{"offset": 0}]}])
             self.assertEqual([(0, b"a")], messages_in(fetched["topics"][0]["parts"][0]["records"]))

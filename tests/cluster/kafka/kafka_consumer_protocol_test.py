@@ -67,8 +67,8 @@ class ConsumerProtocol(BackupTest):
         for topic in ("orders", "unassigned"):
             call(self.leader, "POST", f"topics/{topic}/messages", "a")
         self.consumer("first").wait_for(4)
-        topics = call(self.leader, "GET", "readers")[0]["readers"][0]["logs"]
-        self.assertEqual([("orders", 1)], [(topic["log"], topic["behind"]) for topic in topics])
+        topics = call(self.leader, "GET", "groups")[0]["groups"][0]["topics"]
+        self.assertEqual([("orders", 1)], [(topic["topic"], topic["lag"]) for topic in topics])
 
     def test_a_regex_follows_the_topics_and_range_keeps_them_copartitioned(self) -> None:
         self.start()

@@ -45,7 +45,7 @@ class KafkaWideConsumer(WithClients):
 
         self.consumer.send(FETCH, 12, session=session, session_epoch=4, max_wait_ms=FOR_EVER_MS,
                            topics=topic_at({40: 1}))
-        self.cluster.ctl("log", "wide", "--remove", "--yes")
+        self.cluster.ctl("topic", "wide", "--remove", "--yes")
         self.assertEqual({UNKNOWN_LOG}, {part["error"] for part in by_index(self.consumer.receive()).values()})
         self.assertEqual(0, self.consumer.ask(FETCH, 12, session=session, max_wait_ms=FOR_EVER_MS)["session"])
         self.assertEqual(70, self.consumer.ask(FETCH, 12, session=session, session_epoch=5)["error"])

@@ -106,14 +106,14 @@ class KafkaGroups(SharedClusterTest):
     def test_negative_offset_comes_back_and_leaves_the_whole_topic_to_read(self) -> None:
         """kafkajs commits -2 for "earliest". That once came back as -1, which it takes for "latest"."""
         make_log(self.cluster, "rewound", 1)
-        self.assertEqual(200, curl(self.leader, "/v1/logs/rewound/messages", "-d", "first").status)
+        self.assertEqual(200, curl(self.leader, "/v1/topics/rewound/messages", "-d", "first").status)
         kafka = self.connect()
         for offset, text in ((-1, "note"), (-2 ** 63, ""), (1, ""), (-2, "-3 note"), (-2, "")):
             self.assertEqual(0, commit(kafka, "rewinding", "rewound", offset, text=text))
             [part] = kafka.ask(OFFSET_FETCH, 7, group="rewinding")["topics"][0]["parts"]
             self.assertEqual((offset, text), (part["offset"], part["text"]))
-        self.assertEqual(1, curl(self.leader, "/v1/readers/rewinding").json()["behind"])
-        self.assertEqual("first", curl(self.leader, "/v1/logs/rewound/messages?reader=rewinding").json()["message"])
+        self.assertEqual(1, curl(self.leader, "/v1/groups/rewinding").json()["lag"])
+        self.assertEqual("first", curl(self.leader, "/v1/topics/rewound/messages?group=rewinding").json()["message"])
 
     def test_group_without_members_outlives_its_last_offset(self) -> None:
         kafka, groups = self.connect(), ["offset-deleted", "offset-reset", "only-reset"]
@@ -147,7 +147,8 @@ class KafkaGroups(SharedClusterTest):
         member = self.member("busy").join_alone()
         kafka = member.kafka
         self.assertEqual(UNKNOWN_MEMBER, commit(kafka, "busy", "orders", 1))
-        self.assertEqual(409, curl(self.leader, "/v1/readers/busy/orders", "-X", "PUT", "-d", '{"next":"end"}').status)
+        reset = curl(self.leader, "/v1/groups/busy/orders", "-X", "PUT", "-d", '{"offset":"latest"}')
+        self.assertEqual(409, reset.status)
         self.assertEqual(ILLEGAL_GENERATION, commit(kafka, log="orders", offset=2, **{**member.name, "generation": 0}))
         for log in ("orders", "messages"):
             self.assertEqual(0, commit(kafka, log=log, offset=3, **member.name))
@@ -164,7 +165,7 @@ class KafkaGroups(SharedClusterTest):
         make_log(self.cluster, "brief", 1)
         kafka = self.connect()
         self.assertEqual(0, commit(kafka, "of-brief", "brief", 7))
-        self.assertEqual(200, curl(self.followers[0], "/v1/logs/brief", "-X", "DELETE").status)
+        self.assertEqual(200, curl(self.followers[0], "/v1/topics/brief", "-X", "DELETE").status)
         make_log(self.cluster, "brief", 1)
         self.assertEqual({}, places(kafka, "of-brief"))
         self.assertEqual("Dead", self.state_of("of-brief"))
@@ -182,7 +183,7 @@ class KafkaGroups(SharedClusterTest):
         staying.kafka = self.connect()
         self.assertEqual(0, staying.heartbeat())
         self.assertEqual(0, commit(staying.kafka, log="orders", offset=3, **staying.name))
-        until(lambda: curl(self.leader, "/v1/readers/silent").json()["members"] == 0, "the silent member is thrown out")
+        until(lambda: curl(self.leader, "/v1/groups/silent").json()["members"] == 0, "the silent member is thrown out")
 
     @thorough("a read without a majority takes 5 s to fail")
     def test_leader_without_a_majority_says_of_no_place_that_it_is_not_there(self) -> None:
@@ -245,7 +246,7 @@ class GroupsOfKafkasClients(SharedClusterTest):
 
     def append_to_each_part(self, log: str, parts: int, word: str) -> set[str]:
         for part in range(parts):
-            reply = curl(self.leader, f"/v1/logs/{log}/messages?part={part}", "-d", f"{word}{part}")
+            reply = curl(self.leader, f"/v1/topics/{log}/messages?partition={part}", "-d", f"{word}{part}")
             self.assertEqual(200, reply.status)
         return {f"{word}{part}" for part in range(parts)}
 
@@ -273,8 +274,8 @@ class GroupsOfKafkasClients(SharedClusterTest):
         send("rest", consumers[1:])
         consumers[1].end()
         self.assertEqual(sorted(sent), handled(), "a member commits before it gives up a part")
-        reader = curl(self.leader, f"/v1/readers/{role}").json()
-        self.assertEqual((0, 0), (reader["members"], reader["behind"]))
+        reader = curl(self.leader, f"/v1/groups/{role}").json()
+        self.assertEqual((0, 0), (reader["members"], reader["lag"]))
         return consumers
 
     def test_members_that_start_together_share_the_first_rebalance(self) -> None:
@@ -301,12 +302,12 @@ class GroupsOfKafkasClients(SharedClusterTest):
         make_log(self.cluster, "shared", 1)
         for word in ("a", "b", "c"):
             self.append_to_each_part("shared", 1, word)
-        self.assertEqual(200, curl(self.leader, "/v1/readers/billing/shared", "-X", "PUT", "-d", '{"next":1}').status)
+        self.assertEqual(200, curl(self.leader, "/v1/groups/billing/shared", "-X", "PUT", "-d", '{"offset":1}').status)
         kcat = subprocess.run(["kcat", "-b", self.leader.address, "-e", "-G", "billing", "shared"], capture_output=True,
                               timeout=60)
         self.assertEqual((0, b"b0\nc0\n"), (kcat.returncode, kcat.stdout), kcat.stderr)
         self.append_to_each_part("shared", 1, "d")
-        self.assertEqual("d0", curl(self.leader, "/v1/logs/shared/messages?reader=billing").json()["message"])
+        self.assertEqual("d0", curl(self.leader, "/v1/topics/shared/messages?group=billing").json()["message"])
 
 
 @thorough("clients take seconds to find each new leader")

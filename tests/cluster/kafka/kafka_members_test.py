@@ -41,7 +41,7 @@ class KafkaAtBusyLeader(WithClients):
 
         def status(_: int) -> int:
             with contextlib.closing(http.client.HTTPConnection("127.0.0.1", node.port, timeout=60)) as connection:
-                connection.request("POST", "/v1/logs/orders/messages", body)
+                connection.request("POST", "/v1/topics/orders/messages", body)
                 return connection.getresponse().status
         with ThreadPoolExecutor(producers) as pool:
             self.assertEqual([200] * producers, list(pool.map(status, range(producers))))
@@ -54,7 +54,7 @@ class KafkaAtBusyLeader(WithClients):
 
         def status(_: int) -> int:
             with contextlib.closing(http.client.HTTPConnection("127.0.0.1", node.port, timeout=60)) as connection:
-                connection.request("POST", "/v1/logs/orders/messages", body, {"Content-Length": str(len(body) + 1)})
+                connection.request("POST", "/v1/topics/orders/messages", body, {"Content-Length": str(len(body) + 1)})
                 all_but_a_byte.wait()
                 connection.send(b"x")
                 return connection.getresponse().status

@@ -76,7 +76,7 @@ class WorkingDay(BackupTest):
                          "topics/{}/messages?partition={}".format(*order.split("/")), order)
 
     def values(self, topic: str) -> list[str]:
-        lines = call(self.cluster.wait_until_serving(), "GET", f"topics/{topic}/messages?from=0")
+        lines = call(self.cluster.wait_until_serving(), "GET", f"topics/{topic}/messages?offset=0")
         return [line["message"] for line in lines]
 
     def start(self, group: str, name: str) -> None:
@@ -278,7 +278,7 @@ class WorkingDay(BackupTest):
     def wait_until_idle(self) -> list[str]:
         orders = self.wait_for_outputs("orders")
         for group in self.groups:
-            self.wait(lambda: call(self.cluster.wait_until_serving(), "GET", f"readers/{group}")[0]["behind"] == 0,
+            self.wait(lambda: call(self.cluster.wait_until_serving(), "GET", f"groups/{group}")[0]["lag"] == 0,
                       f"the {group} have committed the last offsets")
         return orders
 

@@ -31,15 +31,15 @@ class JumpingClocks(ClusterTest):
 
     def test_a_leader_that_is_days_ahead_or_behind_expires_nothing_early(self) -> None:
         leader = self.cluster.wait_for_leader()
-        call(leader, "PUT", "logs/day", '{"retain_ms": 86400000}')
-        call(leader, "POST", "logs/second/messages", "old")
+        call(leader, "PUT", "topics/day", '{"retention_ms": 86400000}')
+        call(leader, "POST", "topics/second/messages", "old")
         self.clocks[leader].set(-48 * HOUR_S)
-        call(leader, "POST", "logs/day/messages", "young")
+        call(leader, "POST", "topics/day/messages", "young")
         self.clocks[leader].set(48 * HOUR_S)
-        call(leader, "PUT", "logs/second", '{"retain_ms": 1000}')
-        until(lambda: not call(leader, "GET", "logs/second/messages"), "the leader has enforced the retentions")
+        call(leader, "PUT", "topics/second", '{"retention_ms": 1000}')
+        until(lambda: not call(leader, "GET", "topics/second/messages"), "the leader has enforced the retentions")
         self.clocks[leader].set(0)
-        self.assertEqual(["young"], [line["message"] for line in call(leader, "GET", "logs/day/messages?since=1h")])
+        self.assertEqual(["young"], [line["message"] for line in call(leader, "GET", "topics/day/messages?since=1h")])
 
     def test_messages_from_the_future_are_as_old_as_those_after_them(self) -> None:
         """One such message stopped the retention and the compaction of its partition for a year."""

@@ -62,9 +62,9 @@ class CtlFailover(SharedClusterTest):
         self.assertEqual(0, self.cluster.ctl("put", "once", "old").returncode)
         for response, words in ((None, "may have been made or not"), (UNKNOWN, "is unknown whether")):
             first = self.failing_member(response)
-            for write in (("put", "once", "new"), ("log", "orders", "--parts", "2")):
+            for write in (("put", "once", "new"), ("topic", "orders", "--partitions", "2")):
                 status, said = self.ctl_after(first, *write)
                 self.assertEqual(1, status, said)
                 self.assertIn(words, said)
             self.assertEqual((0, "old"), self.ctl_after(first, "get", "once"))
-            self.assertNotIn("orders", self.ctl_after(first, "logs")[1])
+            self.assertNotIn("orders", self.ctl_after(first, "topics")[1])

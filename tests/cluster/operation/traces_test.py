@@ -71,7 +71,7 @@ class Traces(SharedClusterTest):
         sent = []
         for node in (self.leader, self.followers[0]):
             for log, path, route in (("messages", "/v1/messages", "/v1/messages"),
-                                     ("orders", "/v1/logs/orders/messages", "/v1/logs/{log}/messages")):
+                                     ("orders", "/v1/topics/orders/messages", "/v1/topics/{topic}/messages")):
                 caller = Caller()
                 sent.append((caller, node, log, route,
                              curl(node, path, "-d", "hello", *caller.header).json()["offset"]))

@@ -79,8 +79,8 @@ WRONG = [
     ("a rebound name that posts", b"POST /v1/messages HTTP/1.1\r\nHost: rebound.example\r\nOrigin: http://rebound.example\r\n"
      b"Content-Length: 5\r\n\r\nhello", 403, False),
     ("deep JSON where a message is meant", None, 200, False),
-    ("an offset that is none", b"GET /v1/messages?from=--1 HTTP/1.1\r\n" + HOST + b"\r\n", 400, False),
-    ("an offset of 2^70", b"GET /v1/messages?from=1180591620717411303424 HTTP/1.1\r\n" + HOST + b"\r\n", 400, False),
+    ("an offset that is none", b"GET /v1/messages?offset=--1 HTTP/1.1\r\n" + HOST + b"\r\n", 400, False),
+    ("an offset of 2^70", b"GET /v1/messages?offset=1180591620717411303424 HTTP/1.1\r\n" + HOST + b"\r\n", 400, False),
 ]
 DEEP = b"[" * 100000
 STATUS = re.compile(rb"HTTP/1\.1 (\d{3}) ")

@@ -87,7 +87,7 @@ class Overload(ClusterTest):
         """Each reader once had its own copy of the decompressed batch, and no budget counted it."""
         records = with_gzip(batch([VALUE[:10_000].encode()] * 800))
         self.assertTrue(all(self.produce(records) for _ in range(100)))
-        paths = [f"topics/messages/messages?from={800 * number}&limit=50&value_bytes=10" for number in range(100)] * 2
+        paths = [f"topics/messages/messages?offset={800 * number}&limit=50&value_bytes=10" for number in range(100)] * 2
         # The last reader waits for 1.6 GB of decompression, which takes about a minute with the thread sanitizer.
         timeout_s = 300 if SANITIZED else 60
 

@@ -65,17 +65,12 @@ TOKENS: dict[str, set[str]] = {
 
 
 def rows() -> Iterator[tuple[str, str, str]]:
-    """Returns protocol, need and name of each call. The name is the one in the metrics, which have the older paths."""
+    """Returns protocol, need and name of each call. The name is the one in the metrics, which say logs and readers."""
     for protocol, need, calls in re.findall(r"^\| (\w+) \| (.*) \| (`.*) \|$", TABLE.read_text(), re.MULTILINE):
         for call in calls.split(", "):
             if "/records" not in call and "/v1/groups/*/*/" not in call:
                 call = call.replace("/v1/topics", "/v1/logs").replace("/v1/groups", "/v1/readers")
             yield protocol, need, call.replace("`", "`Kafka/", 1) if protocol == "Kafka" else call
-
-
-def at_both_paths(request: Http) -> list[Http]:
-    target = request.target.replace("/v1/logs", "/v1/topics").replace("/v1/readers", "/v1/groups")
-    return [request] if target == request.target else [request, request._replace(target=target)]
 
 
 def allowed_by(need: str) -> set[str]:
@@ -214,8 +209,7 @@ class PermissionTable(ClusterTest):
         if protocol == "Registry":
             return [("HTTP", partial(self.by_http, protocol, registry_case(name, self.call)))]
         if " /" in name:
-            return [("HTTP", partial(self.by_http, protocol, request))
-                    for case in self.cases.http(name) for request in at_both_paths(case)]
+            return [("HTTP", partial(self.by_http, protocol, request)) for request in self.cases.http(name)]
         method = self.cases.etcd(name)
         # by_grpc() cannot tell a follower's "not leader" from a refusal.
         is_by_grpc = not (self.is_at_follower and name == "Maintenance/MoveLeader")
@@ -280,10 +274,10 @@ class Rights(PermissionTable):
         self.assertEqual("ran", answers[0])
 
     def test_hide_the_names_of_other_logs_and_their_readers(self) -> None:
-        self.call(Http("POST", "/v1/logs/payroll/messages", "hello"))
-        self.call(Http("PUT", "/v1/readers/payroll-job/payroll", {"next": 1}))
-        self.call(Http("PUT", "/v1/readers/both/payroll", {"next": 1}))
-        self.call(Http("PUT", "/v1/readers/both/app-log", {"next": 0}))
+        self.call(Http("POST", "/v1/topics/payroll/messages", "hello"))
+        self.call(Http("PUT", "/v1/groups/payroll-job/payroll", {"offset": 1}))
+        self.call(Http("PUT", "/v1/groups/both/payroll", {"offset": 1}))
+        self.call(Http("PUT", "/v1/groups/both/app-log", {"offset": 0}))
         self.assertEqual(0, share.configure(self.kafka_cases.kafka, "payroll-job", share.EARLIEST))
         self.assertEqual(0, share.reset(self.kafka_cases.kafka, "payroll-queue", "payroll", 0))
         self.open_transaction("payroll-open", "app-log")
@@ -293,9 +287,8 @@ class Rights(PermissionTable):
 
         def said_to(token: str) -> dict[str, bytes]:
             said = {path: self.send(Http("GET", path), token)[1] for path in (
-                "/metrics", "/v1/logs", "/v1/readers", "/v1/readers/both", "/v1/logs/payrol1", "/v1/transactions",
-                "/v1/problems?after=0s",
-                "/v1/logs/payrol1/messages", "/v1/topics", "/v1/groups", "/v1/groups/both", "/v1/topics/payrol1")}
+                "/metrics", "/v1/topics", "/v1/groups", "/v1/groups/both", "/v1/topics/payrol1", "/v1/transactions",
+                "/v1/problems?after=0s", "/v1/topics/payrol1/messages")}
             with self.log_in_and_say(b'{"type":"read","log":"payrol1"}\n', token) as connection:
                 said["read"] = connection.makefile("rb").readline()
             with logged_in(self.node.port, self.tls, token) as kafka:
@@ -307,7 +300,7 @@ class Rights(PermissionTable):
 
     def test_keep_a_token_out_of_other_transactions(self) -> None:
         no_topic, no_id = 29, 53
-        self.call(Http("PUT", "/v1/logs/payroll"))
+        self.call(Http("PUT", "/v1/topics/payroll"))
         other = self.open_transaction("payroll-1", "app-log")
         kafka = self.enterContext(logged_in(self.node.port, self.tls, self.access.token("b", "read=app", "append=app")))
         found = kafka.ask(FIND_COORDINATOR, 4, kind=1, keys=["app-1", "payroll-1"])["coordinators"]
@@ -323,7 +316,7 @@ class Rights(PermissionTable):
         self.assertEqual(0, other.end(True))
 
     def test_keep_a_token_out_of_other_queues(self) -> None:
-        self.call(Http("POST", "/v1/logs/payroll/messages", "hello"))
+        self.call(Http("POST", "/v1/topics/payroll/messages", "hello"))
         owner, other = (share.Worker(partial(self.kafka_with, self.tokens[rights]), "jobs", ["payroll"], "same-id")
                         for rights in ("all", "read=app"))
         self.assertIn(other.heartbeat(), REFUSALS)
@@ -331,7 +324,7 @@ class Rights(PermissionTable):
         terms = {**share.EARLIEST, "share.record.lock.duration.ms": 3_600_000}
         self.assertEqual(0, share.configure(owner.kafka, "jobs", terms))
         jobs = owner.join().take(1)
-        self.call(Http("POST", "/v1/logs/payroll/messages", "waiting"))
+        self.call(Http("POST", "/v1/topics/payroll/messages", "waiting"))
         # The session has the topic, although this request does not name it.
         self.assertEqual([], other.fetch(session_epoch=owner.session_epoch))
         self.assertIn(share.error_in(other.last), REFUSALS)

@@ -27,7 +27,7 @@ class Shippers(SharedClusterTest):
 
     def stored(self):
         return [json.loads(line)["message"].encode() + b"\n"
-                for line in curl(self.leader, f"/v1/messages?from={self.begin}").body.splitlines()]
+                for line in curl(self.leader, f"/v1/messages?offset={self.begin}").body.splitlines()]
 
     def answer_to(self, data):
         with packets.Connection(self.node.address) as connection:
@@ -88,7 +88,7 @@ class Shippers(SharedClusterTest):
 
     def test_that_follow_compressed_get_each_piece_at_once(self):
         follower = subprocess.Popen(["curl", "--silent", "--no-buffer", "--compressed",
-                                     f"http://{self.node.address}/v1/messages?follow&from={self.begin}"], stdout=subprocess.PIPE)
+                                     f"http://{self.node.address}/v1/messages?follow&offset={self.begin}"], stdout=subprocess.PIPE)
         self.addCleanup(follower.stdout.close)
         self.addCleanup(follower.wait)
         self.addCleanup(follower.kill)

@@ -25,7 +25,7 @@ def logger(node, *flags, text=None):
 
 class Syslog(SharedClusterTest):
     def stored(self, node):
-        return [json.loads(line)["message"] for line in curl(node, f"/v1/messages?from={self.begin}").body.splitlines()]
+        return [json.loads(line)["message"] for line in curl(node, f"/v1/messages?offset={self.begin}").body.splitlines()]
 
     def wait_for(self, node, count):
         until(lambda: len(self.stored(node)) >= count, f"{count} messages are stored")

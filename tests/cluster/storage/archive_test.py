@@ -25,7 +25,7 @@ def oldest_segment(node: Node) -> int:
 
 
 def values(node: Node, topic: str) -> list[str]:
-    return [line["message"] for line in call(node, "GET", f"logs/{topic}/messages")]
+    return [line["message"] for line in call(node, "GET", f"topics/{topic}/messages")]
 
 
 def append(node: Node, topic: str, value: bytes) -> bool:
@@ -43,9 +43,9 @@ class Archive(ClusterTest):
         """Mixes large messages for `metrics` with small ones for `audit` and `messages`."""
         for _ in range(mib // 2):
             self.kept.append(f"kept-{len(self.kept)}")
-            call(node, "POST", "logs/audit/messages?key=k", self.kept[-1])
+            call(node, "POST", "topics/audit/messages?key=k", self.kept[-1])
             call(node, "POST", "messages", self.kept[-1])
-            call(node, "POST", "logs/metrics/messages", "m" * 2 * MIB)
+            call(node, "POST", "topics/metrics/messages", "m" * 2 * MIB)
 
     def assert_kept(self, node: Node) -> None:
         self.assertEqual([self.kept] * 2, [values(node, "audit"), values(node, "messages")])
@@ -54,7 +54,7 @@ class Archive(ClusterTest):
         self.cluster.start(3)
         leader = self.cluster.wait_until_whole(3)
         away = next(node for node in self.cluster.nodes if node is not leader)
-        call(leader, "PUT", "logs/metrics", '{"retain_ms": 1000}')
+        call(leader, "PUT", "topics/metrics", '{"retention_ms": 1000}')
         self.fill(leader, 10)
         away.kill()
         self.fill(leader, 70)
@@ -84,7 +84,7 @@ class Archive(ClusterTest):
         # Both followers once lost their archives unnoticed, and the messages went with the leader.
         self.cluster.start(3)
         leader = self.cluster.wait_until_whole(3)
-        call(leader, "PUT", "logs/metrics", '{"retain_ms": 1000}')
+        call(leader, "PUT", "topics/metrics", '{"retention_ms": 1000}')
         self.fill(leader, 80)
         until(lambda: min(map(oldest_segment, self.cluster.nodes)) > 1, "the first segment is gone")
         emptied, truncated = followers = [node for node in self.cluster.nodes if node is not leader]
@@ -117,7 +117,7 @@ class Archive(ClusterTest):
         # Disk reads fail until the packed file is complete, and the archive has reached the new base (RT4).
         until(lambda: self.cluster.ctl("tail", "--topic", "audit", "--timeout", "1").returncode == 0, "reads work")
         self.assert_kept(node)
-        call(node, "DELETE", "logs/metrics")
+        call(node, "DELETE", "topics/metrics")
         large = files(node, "packed")[-1]
         until(lambda: not large.exists(), "the file is rewritten")
         self.assert_kept(node)
@@ -126,7 +126,7 @@ class Archive(ClusterTest):
         self.cluster.flags += ["--retain-bytes", "64M"]
         [node] = self.cluster.start(1)
         configure(node, "schemas", {"cleanup.policy": "compact"})
-        call(node, "POST", "logs/schemas/messages?key=k", "schema")
+        call(node, "POST", "topics/schemas/messages?key=k", "schema")
         self.fill(node, 200)
         until(lambda: oldest_segment(node) > 1, "the first segment is gone")
         self.assertEqual(["schema"], values(node, "schemas"))
@@ -138,7 +138,7 @@ class Archive(ClusterTest):
     def test_an_idle_cluster_writes_nothing(self) -> None:
         nodes = self.cluster.start(3)
         leader = self.cluster.wait_until_whole(3)
-        call(leader, "PUT", "logs/metrics", '{"retain_ms": 1000}')
+        call(leader, "PUT", "topics/metrics", '{"retention_ms": 1000}')
         configure(leader, "audit", AT_ONCE | {"delete.retention.ms": "1"})
         self.fill(leader, 80)
         until(lambda: min(map(oldest_segment, nodes)) > 1, "the first segment is gone")
@@ -164,7 +164,7 @@ class Archive(ClusterTest):
         self.fill(leader, 80)
         while append(leader, "metrics", bytes(MIB)):
             pass
-        call(leader, "PUT", "logs/metrics", '{"retain_ms": 1000}')
+        call(leader, "PUT", "topics/metrics", '{"retention_ms": 1000}')
         for _ in range(300):
             until(lambda: append(self.cluster.wait_for_leader(), "metrics", bytes(MIB)), "a message is stored")
         for node in self.cluster.nodes:

@@ -242,7 +242,7 @@ class FullDisk(ClusterTest):
         client = self.enterContext(Client(node, "orders"))
         first, second = (batch([b"%d" % number], producer=5, epoch=0, sequence=number) for number in range(2))
         self.assertEqual((0, 0), (client.describe()["error"], client.produce(first)["error"]))
-        self.assertEqual(200, curl(node, "/v1/logs/bulk", "-X", "PUT", "-d", '{"parts":1}').status)
+        self.assertEqual(200, curl(node, "/v1/topics/bulk", "-X", "PUT", "-d", '{"partitions":1}').status)
         node.disk.fill()
         self.append_until_full([node])
         # Clients know error 56 from version 4 on.
@@ -250,7 +250,7 @@ class FullDisk(ClusterTest):
         self.assertEqual([(0, b"0")], messages_in(client.fetch(0)["records"]))
         member = Member(self.enterContext(Connection(node.port)), "billing", ["orders"]).join_alone()
         self.assertEqual(0, commit(member.kafka, log="orders", offset=1, **member.name))
-        self.assertEqual(200, curl(node, "/v1/logs/bulk", "-X", "DELETE").status)
+        self.assertEqual(200, curl(node, "/v1/topics/bulk", "-X", "DELETE").status)
         node.disk.free()
         until(lambda: client.produce(second)["error"] == 0, "the batch is taken")
         self.assertEqual([(0, b"0"), (1, b"1")], messages_in(client.fetch(0)["records"]))

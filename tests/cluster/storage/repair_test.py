@@ -68,7 +68,7 @@ class Repair(ClusterTest):
         self.cluster.start(3)
         leader = self.cluster.wait_until_whole(3)
         node = next(node for node in self.cluster.nodes if node is not leader)
-        call(leader, "PUT", "logs/orders", '{"parts": 10}')
+        call(leader, "PUT", "topics/orders", '{"partitions": 10}')
         # The index lists the single batches of an entry that has large ones of several partitions. An idle leader
         # appends the first batches of a request one by one, and the last ones together.
         values = [f"order-{number}.".ljust(2000) for number in range(20)]
@@ -90,7 +90,7 @@ class Repair(ClusterTest):
             changed(path, lambda data: flip(data, place(data)))
             self.assertEqual(1, self.verify(node).returncode)
             self.start_again(node, leader)
-            lines = call(node, "GET", f"logs/orders/messages?part={partition}")
+            lines = call(node, "GET", f"topics/orders/messages?partition={partition}")
             self.assertEqual(values, [line["message"][2:] for line in lines])
         node.stop()
         found = self.verify(node)

@@ -132,7 +132,7 @@ def append_of_the_most_messages(store: FullStore) -> None:
         tail = line(type="tail", text=text, limit=20_000, **{"from": first + count - 20_000})
         assert b'"limit"' in send_all(store.follower, tail)[-100:]
     for headers in ({}, GZIP, {"Accept": "text/event-stream"}):
-        store.call("GET", f"/v1/messages?from={first + count // 2}&limit=20000", headers=headers)
+        store.call("GET", f"/v1/messages?offset={first + count // 2}&limit=20000", headers=headers)
 
 
 @case("append", "tail", "GET /v1/messages")
@@ -142,7 +142,7 @@ def append_of_the_longest_message(store: FullStore) -> None:
     for text in (False, True):
         assert len(send_all(store.follower, line(type="tail", text=text, limit=1, **{"from": first}))) > BODY_BYTES
     for headers in ({}, GZIP):
-        store.call("GET", f"/v1/messages?from={first}&limit=1", headers=headers)
+        store.call("GET", f"/v1/messages?offset={first}&limit=1", headers=headers)
 
 
 @case("append", "register")
@@ -235,7 +235,7 @@ WIDE_LOGS, PARTS = max(1, int(36 * min(SCALE, 1))), 256
 def wide_logs(store: FullStore, **fields: Any) -> list[small_kafka.Fields]:
     """Makes the logs unless they are there, and names all their parts as a request does."""
     names = [f"wide-{number}" for number in range(WIDE_LOGS)]
-    store.each(lambda name: store.call("PUT", f"/v1/logs/{name}", {"parts": PARTS}), names)
+    store.each(lambda name: store.call("PUT", f"/v1/topics/{name}", {"partitions": PARTS}), names)
     return [{"name": name, "parts": [{"index": index, **fields} for index in range(PARTS)]} for name in names]
 
 
@@ -246,7 +246,7 @@ def parts_in(answer: small_kafka.Fields) -> list[small_kafka.Fields]:
 
 
 def remove_wide_logs(store: FullStore) -> None:
-    store.each(lambda number: store.call("DELETE", f"/v1/logs/wide-{number}"), range(WIDE_LOGS))
+    store.each(lambda number: store.call("DELETE", f"/v1/topics/wide-{number}"), range(WIDE_LOGS))
 
 
 @case("Kafka", *(f"Kafka/{name}" for name in ("Metadata", "Produce", "Fetch", "ListOffsets")))
@@ -289,7 +289,7 @@ def tail_of_a_batch_that_unpacks_to_the_most(store: FullStore) -> None:
         answer = client.ask(small_kafka.PRODUCE, 9, topics=[{"name": "messages", "parts": [{"records": batch}]}])
     first = parts_in(answer)[0]["offset"]
     assert len(send_all(store.follower, line(type="tail", limit=63, **{"from": first}))) > 63 * MIB
-    store.call("GET", f"/v1/messages?from={first + 62}&limit=1")
+    store.call("GET", f"/v1/messages?offset={first + 62}&limit=1")
 
 
 @case("Kafka/ApiVersions", "Kafka/InitProducerId")

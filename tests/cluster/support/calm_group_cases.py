@@ -30,9 +30,10 @@ def delete_groups(kafka: Connection, names: list[str]) -> None:
 def fill_with_topics(store: FullStore) -> tuple[list[str], dict[str, list[int]]]:
     """Returns the paths of the new topics, and the partitions of all."""
     # Other cases may have left no room for all of these logs. Their logs serve as well.
-    paths = [f"/v1/logs/of-offsets-{number}" for number in range(LOGS)]
-    made = [path for path in paths if curl(store.leader, path, "-X", "PUT", "-d", '{"parts":256}').status == 200]
-    logs = {log["name"]: list(range(log["parts"])) for log in json.loads(store.call("GET", "/v1/logs"))["logs"]}
+    paths = [f"/v1/topics/of-offsets-{number}" for number in range(LOGS)]
+    made = [path for path in paths if curl(store.leader, path, "-X", "PUT", "-d", '{"partitions":256}').status == 200]
+    logs = {log["name"]: list(range(log["partitions"]))
+            for log in json.loads(store.call("GET", "/v1/topics"))["topics"]}
     return made, logs
 
 

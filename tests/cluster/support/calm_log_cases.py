@@ -13,8 +13,8 @@ EVENTS = {"Accept": "text/event-stream"}
 
 
 def remove_logs(store: FullStore) -> None:
-    names = {log["name"] for log in json.loads(store.call("GET", "/v1/logs"))["logs"]} - {"messages"}
-    store.each(lambda name: store.call("DELETE", f"/v1/logs/{name}"), names)
+    names = {log["name"] for log in json.loads(store.call("GET", "/v1/topics"))["topics"]} - {"messages"}
+    store.each(lambda name: store.call("DELETE", f"/v1/topics/{name}"), names)
 
 
 @case("GET /v1/logs", "GET /v1/readers", *(f"{method} /v1/logs/*" for method in ("GET", "PUT", "DELETE")),
@@ -24,25 +24,25 @@ def lists_of_the_most_logs_and_places(store: FullStore) -> None:
     remove_logs(store)
     names = [f"{number:0249}" for number in range(WIDE_LOGS + NARROW_LOGS)]
     wide = names[:WIDE_LOGS]
-    store.each(lambda name: store.call("PUT", f"/v1/logs/{name}", {"parts": PARTS if name in wide else 1}), names)
+    store.each(lambda name: store.call("PUT", f"/v1/topics/{name}", {"partitions": PARTS if name in wide else 1}),
+               names)
     appends = b"".join(line(type="append-to", log=name, part=part, message="m")
                        for name in wide for part in range(PARTS))
     assert send_all(store.leader, appends).count(b'"appended"') == WIDE_LOGS * PARTS
-    store.each(lambda number: store.call("PUT", f"/v1/readers/{number:0255}/{wide[0]}", {"next": [1] * PARTS}),
+    store.each(lambda number: store.call("PUT", f"/v1/groups/{number:0255}/{wide[0]}", {"offset": [1] * PARTS}),
                range(READERS))
-    store.each(lambda name: store.call("PUT", f"/v1/readers/of-all/{name}", {"since": "1h"}), wide)
-    for path in ("/v1/logs", f"/v1/logs/{wide[0]}", "/v1/readers", "/v1/readers/of-all", "/v1/groups/of-all",
-                 "/v1/problems?after=0s"):
+    store.each(lambda name: store.call("PUT", f"/v1/groups/of-all/{name}", {"since": "1h"}), wide)
+    for path in ("/v1/topics", f"/v1/topics/{wide[0]}", "/v1/groups", "/v1/groups/of-all", "/v1/problems?after=0s"):
         store.call("GET", path, at=store.follower, headers=GZIP)
     # This scrapes the metrics of all these logs and readers at every member.
     store.note_steps()
-    store.call("GET", f"/v1/logs/{'x' * 249}", status=404)
-    store.call("PUT", f"/v1/logs/{wide[0]}", b'{"parts":[' + b"0," * 8_000 + b"0]}", status=400)
+    store.call("GET", f"/v1/topics/{'x' * 249}", status=404)
+    store.call("PUT", f"/v1/topics/{wide[0]}", b'{"partitions":[' + b"0," * 8_000 + b"0]}", status=400)
     store.call("DELETE", f"/v1/topics/{wide[0]}/records")
     for limit in (3, None):
-        store.call("PUT", "/v1/readers/of-all", {"configs": {"share.delivery.count.limit": limit}})
-    store.call("DELETE", f"/v1/readers/of-all/{wide[0]}")
-    store.call("DELETE", "/v1/readers/of-all")
+        store.call("PUT", "/v1/groups/of-all", {"configs": {"share.delivery.count.limit": limit}})
+    store.call("DELETE", f"/v1/groups/of-all/{wide[0]}")
+    store.call("DELETE", "/v1/groups/of-all")
     remove_logs(store)
 
 
@@ -56,35 +56,35 @@ def the_most_silences(store: FullStore) -> None:
 
 @case("read", "change-log", "GET /v1/logs/*/messages", "POST /v1/logs/*/messages", "POST /v1/topics/*/records")
 def named_log_with_the_most_and_the_longest_messages(store: FullStore) -> None:
-    path, count = "/v1/logs/large/messages", BODY_BYTES // 4
+    path, count = "/v1/topics/large/messages", BODY_BYTES // 4
     ask(store.leader, "done", {"type": "change-log", "action": "set", "log": "large", "parts": PARTS})
     ask(store.leader, "appended", {"type": "append-to", "log": "large", "part": 0, "count": count}, bytes(BODY_BYTES))
-    store.call("POST", f"{path}?part=1&key=k", b"\1" * (BODY_BYTES - KIB), at=store.follower)
-    keyed = json.loads(store.call("POST", f"{path}?part=2&key=k&lines", b"a\n" * (MIB // 2)))["count"]
+    store.call("POST", f"{path}?partition=1&key=k", b"\1" * (BODY_BYTES - KIB), at=store.follower)
+    keyed = json.loads(store.call("POST", f"{path}?partition=2&key=k&lines", b"a\n" * (MIB // 2)))["count"]
     store.call("POST", f"{path}?key={'k' * 8_000}&lines", b"a\n" * (32 * KIB), status=413)
     appends = b"".join(line(type="append-to", log="large", part=number % PARTS, message="") for number in range(10_000))
     assert send_all(store.leader, appends).count(b'"appended"') == 10_000
     for place in ({"part": 0, "from": count - 20_000}, {"part": 1}, {"part": 2, "from": keyed - 20_000},
                   {"from": {"last": 9_000}}):
         assert b'"end"' in send_all(store.follower, line(type="read", log="large", limit=20_000, **place))[-1_000:]
-    for query in (f"part=0&from={count // 2}", "part=1", "part=2", "from=-5000", "since=1h"):
+    for query in (f"partition=0&offset={count // 2}", "partition=1", "partition=2", "offset=-5000", "since=1h"):
         for headers in (GZIP, EVENTS):
             store.call("GET", f"{path}?{query}&limit=5000&follow=false", headers=headers)
     store.call("POST", "/v1/topics/large/records?partition=3", b'{"message":""}\n' * (64 * KIB))
     store.call("POST", "/v1/topics/large/records", b"[" * (BODY_BYTES - KIB), status=400)
     for partition in range(3):
         store.call("GET", f"/v1/topics/large/messages?partition={partition}&key=absent")
-    store.call("DELETE", "/v1/logs/large")
+    store.call("DELETE", "/v1/topics/large")
 
 
 @case("compaction", "cleaner")
 def passes_over_the_most_partitions(store: FullStore) -> None:
     names = [f"compacted-{number}" for number in range(WIDE_LOGS)]
-    store.each(lambda name: store.call("PUT", f"/v1/logs/{name}", {"parts": PARTS}), names)
+    store.each(lambda name: store.call("PUT", f"/v1/topics/{name}", {"partitions": PARTS}), names)
     appends = b"".join(line(type="append-to", log=name, part=part, message="m")
                        for name in names for part in range(PARTS - 1))
     assert send_all(store.leader, appends).count(b'"appended"') == WIDE_LOGS * (PARTS - 1)
-    path = f"/v1/logs/{names[-1]}/messages?part={PARTS - 1}"
+    path = f"/v1/topics/{names[-1]}/messages?partition={PARTS - 1}"
     for _ in range(2):
         store.call("POST", f"{path}&key=k", b"v" * MIB)
     for name in names:

@@ -32,10 +32,10 @@ class Http(NamedTuple):
     status: int = 200
 
 
-SET_READER = Http("PUT", "/v1/readers/app-reader/app-log", {"next": 0})
+SET_READER = Http("PUT", "/v1/groups/app-reader/app-log", {"offset": 0})
 SILENCE = Http("PUT", "/v1/silences?kind=no-backup")
-MAKE_LOG = Http("PUT", "/v1/logs/app-brief", {"retain_ms": None})
-REMOVE_LOG = Http("DELETE", "/v1/logs/app-brief")
+MAKE_LOG = Http("PUT", "/v1/topics/app-brief", {"retention_ms": None})
+REMOVE_LOG = Http("DELETE", "/v1/topics/app-brief")
 ANNOUNCE_HOST = Http("PUT", "/v1/hosts/app-host", {"Address": "192.0.2.8"})
 QUEUE = "/v1/groups/app-workers/app-jobs"
 TAKE_JOB = Http("POST", f"{QUEUE}/take")
@@ -75,7 +75,7 @@ class Cases:
         call(Http("PUT", f"/v1/kv/app/key?acquire={self.session}", "value"))
         call(Http("PUT", "/v1/agent/service/register", {"Name": "web"}))
         call(Http("PUT", "/v1/agent/service/register", {"Name": "job", "Check": {"CheckID": "runs", "TTL": "1h"}}))
-        call(Http("POST", "/v1/logs/app-log/messages", "hello"))
+        call(Http("POST", "/v1/topics/app-log/messages", "hello"))
         self.post("lease/grant", ID=LEASE, TTL=3600)
         self.leader = self.post("election/campaign", name=b64(b"app/election"), lease=LEASE)["leader"]
 
@@ -141,21 +141,20 @@ class Cases:
             "PUT /v1/silences": [SILENCE],
             "DELETE /v1/silences": [Http(method, SILENCE.target, before=(SILENCE,))],
             "DELETE /v1/transactions/*": [Http(method, "/v1/transactions/app-unknown", status=404)],
-            "GET /v1/logs/*": [Http(method, "/v1/logs/app-log")],
-            "PUT /v1/logs/*": [Http(method, MAKE_LOG.target, {"retain": "1h"}, before=(MAKE_LOG,))],
+            "GET /v1/logs/*": [Http(method, "/v1/topics/app-log")],
+            "PUT /v1/logs/*": [Http(method, MAKE_LOG.target, {"retention": "1h"}, before=(MAKE_LOG,))],
             "PUT /v1/logs/* that creates a topic": [MAKE_LOG._replace(before=(MAKE_LOG, REMOVE_LOG))],
             "DELETE /v1/logs/*": [REMOVE_LOG._replace(before=(MAKE_LOG,))],
-            "GET /v1/logs/*/messages": [Http(method, "/v1/logs/app-log/messages")],
-            "POST /v1/logs/*/messages": [Http(way, "/v1/logs/app-log/messages", "hello") for way in ("POST", "PUT")],
+            "GET /v1/logs/*/messages": [Http(method, "/v1/topics/app-log/messages")],
+            "POST /v1/logs/*/messages": [Http(way, "/v1/topics/app-log/messages", "hello") for way in ("POST", "PUT")],
             "POST /v1/topics/*/records": [Http(method, "/v1/topics/app-log/records", {"message": "hello"})],
-            "DELETE /v1/topics/*/records": [Http(method, MAKE_LOG.target.replace("logs", "topics") + "/records",
-                                                 before=(MAKE_LOG,))],
-            "PUT /v1/readers/*": [Http(method, "/v1/readers/app-reader", {"configs": {"share.delivery.count.limit": n}},
+            "DELETE /v1/topics/*/records": [Http(method, MAKE_LOG.target + "/records", before=(MAKE_LOG,))],
+            "PUT /v1/readers/*": [Http(method, "/v1/groups/app-reader", {"configs": {"share.delivery.count.limit": n}},
                                        before=(SET_READER,)) for n in (3, None)],
             "PUT /v1/readers/*/*": [SET_READER],
             "DELETE /v1/readers/*/*": [Http(method, SET_READER.target, before=(SET_READER,))],
-            "GET /v1/readers/*": [Http(method, "/v1/readers/app-reader", before=(SET_READER,), is_hidden=True)],
-            "DELETE /v1/readers/*": [Http(method, "/v1/readers/app-reader", before=(SET_READER,))],
+            "GET /v1/readers/*": [Http(method, "/v1/groups/app-reader", before=(SET_READER,), is_hidden=True)],
+            "DELETE /v1/readers/*": [Http(method, "/v1/groups/app-reader", before=(SET_READER,))],
             "GET /v1/agent/health/service/": ending("name/web"),
             "GET /v1/health/state/": ending("any"),
             **dict.fromkeys(("GET /v1/agent/service/", "GET /v1/catalog/service/", "GET /v1/health/checks/",

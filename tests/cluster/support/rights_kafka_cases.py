@@ -38,7 +38,7 @@ class KafkaCases:
     def __init__(self, cases: Cases, kafka: log.Connection) -> None:
         """`kafka` has all permissions."""
         self.call, self.kafka = cases.call, kafka
-        self.call(Http("PUT", "/v1/logs/app-repartition"))
+        self.call(Http("PUT", "/v1/topics/app-repartition"))
 
     def share_case(self, name: str) -> Kafka:
         self.call(SET_READER)

@@ -28,7 +28,7 @@ class AppendTo(ClusterTest):
         self.assertEqual(0, leader.status()["next_offset"])
 
     def test_what_cannot_be_stored_is_refused_in_words(self):
-        node = self.cluster.add_node("--no-new-logs")
+        node = self.cluster.add_node("--no-new-topics")
         self.cluster.wait_for_leader()
         append = {"type": "append-to", "log": "orders"}
         refused = node.ask(append | {"message": "order"})

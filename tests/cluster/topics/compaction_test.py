@@ -20,7 +20,7 @@ def configure(node: Node, topic: str, configs: dict[str, str]) -> None:
 
 
 def offsets(node: Node, query: str = "") -> list[int]:
-    return [line["offset"] for line in call(node, "GET", f"logs/users/messages{query}")]
+    return [line["offset"] for line in call(node, "GET", f"topics/users/messages{query}")]
 
 
 @needs_kcat
@@ -49,7 +49,7 @@ class Compaction(WithPrograms, BackupTest):
             read = self.output_of(PYTHON, PROGRAM, library, "consume", node.address, "users", json.dumps(settings),
                                   len(kept))
             self.assertEqual(values, [json.loads(line)[1] or "" for line in read.splitlines()])
-        self.assertEqual([5, 6, 8], offsets(node, "?from=3&limit=3"))
+        self.assertEqual([5, 6, 8], offsets(node, "?offset=3&limit=3"))
         with Client(node, "users") as client:
             self.assertEqual([0, 1, len(lines)], [client.offset_at(time)["offset"] for time in (-2, 0, -1)])
             self.assertEqual(5, int.from_bytes(client.fetch(3, version=2)["records"][:8], "big"))
@@ -60,7 +60,7 @@ class Compaction(WithPrograms, BackupTest):
         kept = [at for at, value in zip(kept, values) if value or at == kept[-1]]
         until(lambda: offsets(node) == kept, "the tombstones are gone, except for the last record")
         configure(node, "users", {"cleanup.policy": "compact,delete"})
-        call(node, "PUT", "logs/users", '{"retain_ms": 1}')
+        call(node, "PUT", "topics/users", '{"retention_ms": 1}')
         until(lambda: not offsets(node), "the retention has taken the copy")
 
     def test_young_records_wait_for_the_minimal_lag(self) -> None:
@@ -82,7 +82,7 @@ class Compaction(WithPrograms, BackupTest):
         response = connection.getresponse()
         self.produce([f"{key}:new" for key in range(300)] + ["busy:new"] * 1000)
         configure(node, "users", AT_ONCE)
-        until(lambda: offsets(node, "?from=-3") == [598, 599, 1599], "the pass has ended")
+        until(lambda: offsets(node, "?offset=-3") == [598, 599, 1599], "the pass has ended")
         self.assertLessEqual(set(map(str, range(300))), {json.loads(line)["key"] for line in response})
 
     def test_the_next_leader_finishes_a_pass(self) -> None:
@@ -97,7 +97,7 @@ class Compaction(WithPrograms, BackupTest):
         successor = self.cluster.wait_for_leader()
         kept = list(range(1, count, 2))
         self.assertEqual(kept, [at for at in map(int, self.read_by_kcat("users", "-f", "%o\n")) if at % 2])
-        until(lambda: offsets(successor, "?from=-2") == kept[-2:], "the pass has ended")
+        until(lambda: offsets(successor, "?offset=-2") == kept[-2:], "the pass has ended")
         leader.start()
         self.cluster.wait_until_whole(3)
         for node in self.cluster.nodes:

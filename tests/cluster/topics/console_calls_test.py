@@ -4,7 +4,6 @@ import struct
 from typing import Any
 
 from case import SharedClusterTest
-from harness.waiting import until
 from log_calls_test import EVENTS, call, lines, opened
 from small_kafka import Connection
 from small_kafka_groups import SYNC_GROUP, Member, commit
@@ -137,15 +136,3 @@ class ConsoleCalls(SharedClusterTest):
             self.assertEqual(status, done.returncode, done)
         self.assertEqual(["kept"], [one["topic"] for one in call(self.leader, "GET", "/v1/groups/narrow")["topics"]])
         self.assertEqual(0, commit(kafka, "narrow", "kept", 2, member=name, generation=member.name["generation"]))
-
-    def test_ignored_parameters_are_named_in_a_header_and_logged_once(self) -> None:
-        path = self.fill("ignoring")
-        for method, target, wanted in (("GET", f"{path}?shard=1&limit=1&limit=2", "shard, limit"),
-                                       ("GET", f"{path}?shard=2&limit=1&limit=2", "shard, limit"),
-                                       ("GET", f"{path}?part=1&offset=2&key=a", None),
-                                       ("GET", "/v1/logs/ignoring/messages?key=a", "key"),
-                                       ("POST", "/v1/messages?topic=orders", "topic")):
-            with opened(self.leader, method, target, b"") as response:
-                self.assertEqual((200, wanted), (response.status, response.getheader("Bellwether-Ignored")))
-        until(lambda: "/v1/messages ignores: topic" in self.leader.said(), "the last warning is logged")
-        self.assertEqual(1, self.leader.said().count("ignores: shard"))

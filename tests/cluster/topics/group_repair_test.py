@@ -29,15 +29,12 @@ class GroupRepair(WithCtl, SharedClusterTest):
         self.refusal(2, "group", "billing", "--remove", "--dry-run")
         self.refusal(2, *reset, "--remove", "--dry-run")
 
-    def test_only_create_and_older_scripts_make_a_new_group(self) -> None:
+    def test_only_create_makes_a_new_group(self) -> None:
         self.read_two_of_four("audit", "paid")
         reset = "group", "audti", "--topic", "paid", "--to", "earliest"
         self.assertRegex(self.refusal(1, *reset), "(?s)there is no group audti.*--create")
         self.refusal(1, "group", "audti")
         self.assertIn("(was unset, end 4)", self.ctl(*reset, "--create"))
-        done = self.cluster.ctl("reader", "script", "--log", "paid", "--to", "end")
-        self.assertEqual((0, b"script goes on with offset 4 in part 0 of paid\n"), (done.returncode, done.stdout))
-        self.assertIn(b"there was no group script", done.stderr)
 
     def test_a_group_shows_who_owns_a_partition(self) -> None:
         self.read_two_of_four("workers", "jobs")

@@ -10,23 +10,24 @@ from retention_test import BATCH, MESSAGE_BYTES, Dropping
 
 def spans(node: Node, log: str) -> list[tuple[int, int]]:
     """Returns the first and the next offset of each part, or nothing while the member cannot tell."""
-    reply = curl(node, f"/v1/logs/{log}")
+    reply = curl(node, f"/v1/topics/{log}")
     return [(part["first"], part["next"]) for part in reply.json()["offsets"]] if reply.status == 200 else []
 
 
 def set_log(node: Node, log: str, **settings: int) -> None:
-    until(lambda: curl(node, f"/v1/logs/{log}", "-X", "PUT", "-d", json.dumps(settings)).status == 200, f"{log} is set")
+    until(lambda: curl(node, f"/v1/topics/{log}", "-X", "PUT", "-d", json.dumps(settings)).status == 200,
+          f"{log} is set")
 
 
 def append(node: Node, log: str, part: int, offset: int) -> None:
     """The key makes a repetition harmless."""
     text = f"{log}-{part}-{offset}"
-    path = f"/v1/logs/{log}/messages?part={part}"
+    path = f"/v1/topics/{log}/messages?partition={part}"
     until(lambda: curl(node, path, "-H", f"Idempotency-Key: {text}", "-d", text).status == 200, f"{text} is stored")
 
 
 def read(node: Node, log: str, part: int, offset: int) -> list[str]:
-    reply = curl(node, f"/v1/logs/{log}/messages?part={part}&from={offset}")
+    reply = curl(node, f"/v1/topics/{log}/messages?partition={part}&offset={offset}")
     assert reply.status == 200, reply.body
     return [json.loads(line)["message"] for line in reply.body.splitlines()]
 
@@ -36,14 +37,15 @@ class OwnRetention(ClusterTest):
         self.cluster.start(2)
         node = self.cluster.nodes[0]
         for log in ("short", "long"):
-            set_log(node, log, parts=2, retain_ms=3_600_000)
+            set_log(node, log, partitions=2, retention_ms=3_600_000)
             for part, offset in ((0, 0), (0, 1), (1, 0)):
                 append(node, log, part, offset)
-        set_log(node, "short", retain_ms=1)
+        set_log(node, "short", retention_ms=1)
         for member in self.cluster.nodes:
             until(lambda member=member: spans(member, "short") == [(2, 2), (1, 1)], f"{member.name} has trimmed")
             self.assertEqual([(0, 2), (0, 1)], until(lambda member=member: spans(member, "long"), "it tells the parts"))
-            self.assertEqual("offset-dropped", curl(member, "/v1/logs/short/messages?part=0&from=1").json()["code"])
+            self.assertEqual("offset-dropped",
+                             curl(member, "/v1/topics/short/messages?partition=0&offset=1").json()["code"])
             self.assertEqual(200, curl(member, "/v1/topics/short/messages?offset=earliest").status)
 
 
@@ -60,7 +62,7 @@ class DroppedParts(Dropping):
             self.assertIn(first, (rounds_dropped, rounds_dropped + 1))
             self.assertEqual(self.ROUNDS, end)
             self.assertEqual([f"orders-{part}-{at}" for at in range(first, end)], read(node, "orders", part, first))
-            refusal = curl(node, f"/v1/logs/orders/messages?part={part}&from={first - 1}").json()
+            refusal = curl(node, f"/v1/topics/orders/messages?partition={part}&offset={first - 1}").json()
             self.assertEqual(("offset-dropped", first), (refusal["code"], refusal["first_offset"]))
         self.assertEqual([(1, 1)], spans(node, "early"))
         return found
@@ -68,7 +70,7 @@ class DroppedParts(Dropping):
     def test_begin_behind_the_base_also_after_a_restart_and_at_a_member_that_got_a_snapshot(self) -> None:
         self.begin(1, "--retain-bytes", "64M", "--quiet")
         node = self.cluster.nodes[0]
-        set_log(node, "orders", parts=2)
+        set_log(node, "orders", partitions=2)
         append(node, "early", 0, 0)
         for offset in range(self.ROUNDS):
             for part in (0, 1):

@@ -30,9 +30,9 @@ class Reading(SharedClusterTest):
         self.store(*(f"message {number}" for number in range(12)))
         expected = [f"message {number}" for number in range(2, 12)]
         self.assertEqual("\n".join(expected) + "\n", self.tail("--from", "-10").decode())
-        self.assertEqual(expected, [line["message"] for line in self.read_by_http("from=-10")])
-        self.assertEqual([], self.read_by_http("from=end"))
-        self.assertEqual(b"", self.tail("--from", "end"))
+        self.assertEqual(expected, [line["message"] for line in self.read_by_http("offset=-10")])
+        self.assertEqual([], self.read_by_http("offset=latest"))
+        self.assertEqual(b"", self.tail("--from", "latest"))
 
     def test_from_the_end_on_shows_only_what_comes(self):
         self.store("before")
@@ -45,13 +45,13 @@ class Reading(SharedClusterTest):
 
     def test_begins_at_a_time(self):
         self.store("old")
-        old = self.read_by_http(f"from={self.begin}")[0]["time"]
+        old = self.read_by_http(f"offset={self.begin}")[0]["time"]
 
         def is_younger():
             offset = self.append(self.leader, "young")
-            return self.read_by_http(f"from={offset}&limit=1")[0]["time"] > old
+            return self.read_by_http(f"offset={offset}&limit=1")[0]["time"] > old
         until(is_younger, "a message has a later time")
-        young = self.read_by_http("from=-1")[0]
+        young = self.read_by_http("offset=-1")[0]
         for node in self.cluster.nodes:
             found = self.read_by_http(f"since={young['time']}", node)
             self.assertEqual(young["time"], found[0]["time"])
@@ -61,8 +61,8 @@ class Reading(SharedClusterTest):
         self.assertEqual([], self.read_by_http("since=2099-01-01"))
 
     def test_by_a_name_that_was_typed_wrong_is_refused(self):
-        reply = curl(self.leader, "/v1/messages?form=10")
-        self.assertEqual((400, "did you mean from?"), (reply.status, reply.json()["hint"]))
+        reply = curl(self.leader, "/v1/messages?ofset=10")
+        self.assertEqual((400, "did you mean offset?"), (reply.status, reply.json()["hint"]))
 
     def test_on_a_terminal_shows_control_characters_and_obeys_none(self):
         message = "\x1b]0;taken\x07 \x9b2J\r\x7f\ttwo\nlines é"
@@ -99,11 +99,11 @@ class ReadingALongLog(ClusterTest):
                                        "HTTP/1.1 %{http_code}\r\n\r\n").status)
             return time.monotonic() - begin
         for offset in (0, 15_000, 31_999):
-            moment = json.loads(curl(node, f"/v1/messages?from={offset}&limit=1").body)["time"]
+            moment = json.loads(curl(node, f"/v1/messages?offset={offset}&limit=1").body)["time"]
             found = json.loads(curl(node, f"/v1/messages?since={moment}&limit=1").body)
             self.assertEqual(moment, found["time"])
             quick = min(seconds(f"since={moment}&limit=1") for _ in range(5))
-            self.assertLess(5 * quick, seconds("from=0"), offset)
+            self.assertLess(5 * quick, seconds("offset=0"), offset)
 
 
 class TextFiles(SharedClusterTest):
