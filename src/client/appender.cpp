@@ -419,9 +419,6 @@ void Appender::on_appended(const Appended& answer) {
 }
 
 void Appender::on_error(const ErrorAnswer& answer) {
-  // Every release knows all packets of an appender but the one for named logs and keys.
-  if (answer.code == ErrorCode::unknown_type)
-    return fail(AppendFailure::Kind::refused, describe_older_release(leader_->address()), answer.code);
   const Verdict verdict = verdict_on(answer.code);
   const std::string what = describe_refusal(leader_->address(), answer);
   if (verdict == Verdict::final) return fail(AppendFailure::Kind::refused, what, answer.code);

@@ -14,15 +14,9 @@ constexpr const char* interrupted_snapshot =
     "outlasts the transfer, or a token";
 
 std::errc code_for(ErrorCode code) {
-  if (code == ErrorCode::unknown_type) return std::errc::not_supported;
   if (code == ErrorCode::offset_dropped) return std::errc::result_out_of_range;
   return verdict_on(code) == Verdict::final ? std::errc::operation_not_permitted
                                             : std::errc::resource_unavailable_try_again;
-}
-
-std::string words_for(const std::string& address, const ErrorAnswer& answer) {
-  if (answer.code != ErrorCode::unknown_type) return describe_refusal(address, answer);
-  return address + " runs an older release, which does not support backups: upgrade that member";
 }
 
 tl::unexpected<Error> unfit(const std::string& address) {
@@ -63,7 +57,7 @@ Result<BackupStream::Step> BackupStream::on_packet(const std::string& address, c
   const auto go_on = [] { return Step::more; };
   if (const auto* status = std::get_if<StatusAnswer>(&packet)) return events_.on_member(*status).map(go_on);
   if (const auto* error = std::get_if<ErrorAnswer>(&packet))
-    return failure(code_for(error->code), words_for(address, *error));
+    return failure(code_for(error->code), describe_refusal(address, *error));
   if (const auto* begun = std::get_if<BackupAnswer>(&packet)) {
     upto_ = begun->upto;
     return Step::more;

@@ -1,6 +1,6 @@
 // client/backup_stream.hpp: fetches from one member what a backup of the cluster lacks.
-// Errors:  `code` says whether somebody else may help: operation_not_permitted: nobody can; not_supported: the member's release
-//          knows no backups; result_out_of_range: the member has dropped what comes next; anything else may go better later.
+// Errors:  `code` says whether somebody else may help: operation_not_permitted: nobody can; result_out_of_range: the member has
+//          dropped what comes next; anything else may go better later.
 // Threads: the one that runs the io_context.
 #pragma once
 

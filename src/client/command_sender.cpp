@@ -25,14 +25,6 @@ constexpr milliseconds last_answer_within{8'000};
 // A connection that was idle for longer may be dead, and would put the next command in doubt for nothing.
 constexpr milliseconds caller_trusted_for{5'000};
 
-std::string words_for_refused_command(const std::string& address, const ErrorAnswer& error) {
-  if (error.code != ErrorCode::refused || !error.message.starts_with("only a member may say that"))
-    return describe_refusal(address, error);
-  return address +
-         " runs a release that takes numbered writes from members alone: upgrade all members, one after the "
-         "other";
-}
-
 }  // namespace
 
 struct CommandSender::Job {
@@ -154,7 +146,7 @@ asio::awaitable<void> CommandSender::send_empty(Caller& caller, Job& job) {
   const Result<Packet> answer = co_await ask(caller, job, std::move(request));
   if (!answer) co_return co_await wait_because(caller, job, answer.error().what);
   if (const auto* error = std::get_if<ErrorAnswer>(&*answer)) {
-    job.why = words_for_refused_command(address, *error);
+    job.why = describe_refusal(address, *error);
     if (verdict_on(error->code) == Verdict::final) give_up(job, CommandFailure::Kind::refused);
     co_return co_await wait_because(caller, job, job.why);
   }
@@ -183,7 +175,7 @@ asio::awaitable<void> CommandSender::send_command(Caller& caller, Job& job) {
     co_return co_await wait_because(caller, job, answer.error().what);
   }
   if (const auto* error = std::get_if<ErrorAnswer>(&*answer)) {
-    job.why = words_for_refused_command(address, *error);
+    job.why = describe_refusal(address, *error);
     if (job.attempts->on_error(error->code, {}) != Attempts::Next::repeat)
       give_up(job, CommandFailure::Kind::refused);
     co_return co_await wait_because(caller, job, job.why);

@@ -45,12 +45,6 @@ tl::unexpected<Error> refusal(const std::string& address, const ErrorAnswer& ans
   return failure(std::errc::operation_not_permitted, describe_refusal(address, answer));
 }
 
-std::string describe_older_release(const std::string& address) {
-  return address +
-         " has an older release, which knows only the topic messages, and neither keys nor groups: upgrade "
-         "every member first";
-}
-
 tl::unexpected<Error> no_answer(const std::string& address, std::chrono::milliseconds within) {
   return failure(std::errc::timed_out,
                  address + ": no answer within " + std::to_string(within.count()) + " ms");

@@ -13,8 +13,6 @@ namespace bellwether::client {
 std::string describe(const ErrorAnswer& answer);  // what is wrong, who is missing, the hint
 std::string describe_refusal(const std::string& address, const ErrorAnswer& answer);
 tl::unexpected<Error> refusal(const std::string& address, const ErrorAnswer& answer);
-// Says why a member does not know the packets and calls for named logs, keys and readers, and what helps.
-std::string describe_older_release(const std::string& address);
 tl::unexpected<Error> no_answer(const std::string& address, std::chrono::milliseconds within);
 
 // What a member that knows no leader can say about why: an election, or too few votes and whose are missing.

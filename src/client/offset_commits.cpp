@@ -8,7 +8,7 @@ namespace bellwether::client {
 
 // A slash may be part of a group's name.
 std::string path_of_group(std::string_view group) {
-  std::string path = "/v1/readers/";
+  std::string path = "/v1/groups/";
   for (const char letter : percent_encoded(group)) path += letter == '/' ? "%2F" : std::string(1, letter);
   return path;
 }
@@ -16,7 +16,7 @@ std::string path_of_group(std::string_view group) {
 asio::awaitable<HttpClient::Outcome> OffsetCommits::commit(HttpClient& http, HttpTerms terms,
                                                            TopicId topic_id, Offsets next) {
   const auto put = [&](const std::string& fields) {
-    return http.call({"PUT", path_, "{" + fields + ",\"log_id\":" + std::to_string(number(topic_id)) + "}"},
+    return http.call({"PUT", path_, "{" + fields + ",\"topic_id\":" + std::to_string(number(topic_id)) + "}"},
                      terms);
   };
   committed_.resize(next.size());
@@ -25,7 +25,7 @@ asio::awaitable<HttpClient::Outcome> OffsetCommits::commit(HttpClient& http, Htt
   if (next.size() > 1 && std::ranges::all_of(next, [](const auto& offset) { return offset.has_value(); })) {
     std::string list;
     for (const auto& offset : next) add_to_list(list, std::to_string(*offset), ",");
-    auto request = put("\"next\":[" + list + "]");
+    auto request = put("\"offset\":[" + list + "]");
     HttpClient::Outcome outcome = co_await std::move(request);
     if (!outcome) co_return outcome;
     if (outcome->status == 200) committed_ = next;
@@ -33,7 +33,7 @@ asio::awaitable<HttpClient::Outcome> OffsetCommits::commit(HttpClient& http, Htt
   for (std::size_t partition = 0; partition < next.size(); ++partition) {
     if (next[partition] == committed_[partition] || !next[partition]) continue;
     auto request =
-        put("\"part\":" + std::to_string(partition) + ",\"next\":" + std::to_string(*next[partition]));
+        put("\"partition\":" + std::to_string(partition) + ",\"offset\":" + std::to_string(*next[partition]));
     HttpClient::Outcome outcome = co_await std::move(request);
     if (!outcome) co_return outcome;
     // If the group is further, the refusal says how to move it back.

@@ -26,7 +26,7 @@ class OffsetCommits {
       : path_(path_of_group(group) + "/" + topic), if_passed_(if_passed) {}
 
   // Returns the outcome of the first request that has failed, or else a response with the status 200. A
-  // commit never moves an offset back, so retries are safe. `log_id` keeps the offsets of a removed topic
+  // commit never moves an offset back, so retries are safe. `topic_id` keeps the offsets of a removed topic
   // away from a later one of the same name.
   asio::awaitable<HttpClient::Outcome> commit(HttpClient& http, HttpTerms terms, TopicId topic_id,
                                               Offsets next);

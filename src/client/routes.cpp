@@ -69,7 +69,7 @@ asio::awaitable<void> learn_routes(Members* members, std::string dialled, std::v
   if (listed.size() > 1) peers = co_await ask_for_peers(dialled, listed);
   // Both lists are in the order of the ids.
   if (peers.size() != listed.size()) co_return;
-  // A member of an older release, or one that has just started, may lack a route that another member has told.
+  // A member that has just started may lack a route that another member has told.
   for (std::size_t at = 0; at < peers.size(); ++at) {
     const std::string& advertised = listed[at].address;
     const std::string route = peers[at] == advertised ? members->route_to(advertised) : peers[at];

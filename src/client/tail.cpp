@@ -184,14 +184,6 @@ Tail::Step Tail::on_end(const MemberConnection& member, const std::string& reaso
 }
 
 Result<std::optional<Tail::Step>> Tail::on_error(const MemberConnection& member, const ErrorAnswer& answer) {
-  if (reading_ && answer.code == ErrorCode::unknown_type)
-    return failure(std::errc::not_supported, describe_older_release(member.address()));
-  // A member that knows such places finds nothing wrong with the packet.
-  if (!reading_ && answer.code == ErrorCode::bad_packet && !next_) {
-    return failure(std::errc::not_supported,
-                   member.address() + " has an older release, which can begin to read only at an offset: " +
-                       "name one, or ask a member that is upgraded");
-  }
   if (!reading_ && answer.code == ErrorCode::offset_dropped && answer.first_offset) {
     const std::string first = std::to_string(*answer.first_offset);
     return failure(std::errc::result_out_of_range,

@@ -32,7 +32,7 @@ struct LogToRead {
 };
 
 struct TailOptions {
-  // Without a log the tail reads `messages` from `from` on, by packets that every release knows.
+  // Without a log the tail reads `messages` from `from` on.
   std::optional<LogToRead> log;
   ReadFrom from;
   bool details = false;  // as in a TailRequest

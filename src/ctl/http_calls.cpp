@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "base/printable.hpp"
-#include "client/describe.hpp"
 #include "ctl/complete.hpp"
 
 namespace bellwether::ctl {
@@ -49,9 +48,6 @@ Result<std::string> json_about_logs(const client::MemberResponse& response) {
     return failure(std::errc::protocol_error, response.member + " answers with the status " +
                                                   std::to_string(response.status) + " and no JSON");
   if (response.status == 200) return response.body;
-  const bool is_old =
-      response.status == 404 && body.value("message", "").starts_with("there is nothing at /v1/");
-  if (is_old) return failure(std::errc::not_supported, client::describe_older_release(response.member));
   const std::string hint = body.value("hint", "");
   const bool may_heal = response.status >= 500 || response.status == 429;
   return failure(may_heal ? std::errc::resource_unavailable_try_again : std::errc::operation_not_permitted,
@@ -65,14 +61,9 @@ client::HttpTerms terms_about_logs() {
   }};
 }
 
-std::string path_in(const FieldNames& words, std::string path) {
-  const char* collection = path.starts_with("/v1/logs") ? words.topics : words.groups;
-  return path.replace(0, path.find('/', std::string_view("/v1/").size()), std::string("/v1/") + collection);
-}
-
 Result<TopicFacts> ask_about_topic(const Options& options, const std::string& name,
                                    const std::string& settings) {
-  const client::HttpCall call{settings.empty() ? "GET" : "PUT", "/v1/logs/" + name, settings};
+  const client::HttpCall call{settings.empty() ? "GET" : "PUT", "/v1/topics/" + name, settings};
   const auto response =
       ask_http(options.members, options.timeout, call, terms_about_logs(), Retry::writes_too);
   const auto json = response.and_then(json_about_logs);
@@ -82,20 +73,16 @@ Result<TopicFacts> ask_about_topic(const Options& options, const std::string& na
     return failure(is_missing ? no_such_topic : std::errc::io_error, json.error().what);
   }
   const auto topic = nlohmann::json::parse(*json);
-  return TopicFacts{TopicId{topic.at("id").get<std::uint64_t>()}, topic.at("parts"), topic.at("messages"),
-                    topic.at("next"), *json};
+  return TopicFacts{TopicId{topic.at("id").get<std::uint64_t>()}, topic.at("partitions"),
+                    topic.at("messages"), topic.at("next"), *json};
 }
 
 Result<TopicFacts> create_topic_for_copy(const Options& options, const std::string& name,
                                          const std::string& settings) {
   auto complete = nlohmann::json::parse(settings);
-  complete.emplace("retain_ms", 0);
-  const std::string without_size = complete.dump();
-  const bool adds_size = complete.emplace("retention_bytes", nullptr).second;
-  auto topic = ask_about_topic(options, name, complete.dump());
-  // A cluster with members of an older release refuses any size, and has no default for it either.
-  if (!topic && adds_size) return ask_about_topic(options, name, without_size);
-  return topic;
+  complete.emplace("retention_ms", 0);
+  complete.emplace("retention_bytes", nullptr);
+  return ask_about_topic(options, name, complete.dump());
 }
 
 }  // namespace bellwether::ctl

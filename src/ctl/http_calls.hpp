@@ -39,11 +39,8 @@ constexpr std::chrono::seconds http_workers_wait{7};
 // Returns the JSON of a response about topics or consumer groups.
 // Errors: `operation_not_permitted` for a refusal that no other member and no retry would change.
 Result<std::string> json_about_logs(const client::MemberResponse& response);
-// Returns terms that pass over a member of an older release, and a server that is no member.
+// Returns terms that pass over a member that cannot serve the call at the moment, and a server that is no member.
 client::HttpTerms terms_about_logs();
-
-// Takes a path with the older names, and returns the one whose responses use these words.
-std::string path_in(const FieldNames& words, std::string path);
 
 struct TopicFacts {
   TopicId id = no_log_id;

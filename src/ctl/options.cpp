@@ -84,8 +84,7 @@ settings::Command define_tail(Options& options) {
                         .value = "NAME",
                         .help = "resume at this consumer group's offsets, and commit what is printed",
                         .reader = into_reader(options),
-                        .excludes = {"--from", "--last", "--since", "--local"},
-                        .older_name = "--reader"});
+                        .excludes = {"--from", "--last", "--since", "--local"}});
   tail.flags.push_back(
       {.names = "--from",
        .value = "OFFSET",
@@ -345,7 +344,7 @@ settings::Flag data_directory_argument(Options& options) {
           .help = "the stopped node's --data-dir",
           .reader = settings::into_path(options.directory),
           .is_required = true,
-          .older_name = "--data-dir"};
+          .as_flag = "--data-dir"};
 }
 
 settings::Command define_inspect(Options& options) {
@@ -394,11 +393,6 @@ settings::Command define_recover(Options& options) {
                     confirm_flag(options)}};
 }
 
-settings::Command formerly(std::string older_name, settings::Command command) {
-  command.older_name = std::move(older_name);
-  return command;
-}
-
 settings::Command define_wait(Options& options) {
   settings::Flag timeout = timeout_flag(options);
   timeout.help = "give up after this long";
@@ -437,12 +431,10 @@ settings::Command define(Options& options) {
                        define_watch(options),
                        define_tail(options),
                        define_append(options),
-                       formerly("logs", talking(Command::logs,
-                                                "list topics with their partitions, sizes and lag", options)),
-                       formerly("log", define_log(options)),
-                       formerly("readers",
-                                talking(Command::readers, "list consumer groups and their lag", options)),
-                       formerly("reader", define_reader(options)),
+                       talking(Command::logs, "list topics with their partitions, sizes and lag", options),
+                       define_log(options),
+                       talking(Command::readers, "list consumer groups and their lag", options),
+                       define_reader(options),
                        define_transactions(options),
                        define_queue(options),
                        talking(Command::queues, "list share groups with their jobs", options),
@@ -562,7 +554,6 @@ ParsedOptions parse_options(int argc, char** argv) {
     std::fputs(command_hint({argv + 1, argv + own_arguments}).c_str(), stderr);
   if (parsed.exit_status) return parsed;
   options.command = command_called(outcome.command).value();
-  options.has_older_name = outcome.has_older_name;
   if (options.command == Command::watch && options.key.empty() && !options.program.empty()) {
     std::fputs("bellwetherctl: a command needs a key: bellwetherctl watch KEY -- COMMAND\n", stderr);
     parsed.exit_status = 2;

@@ -13,7 +13,6 @@
 #include "backup/offset_skips.hpp"
 #include "backup/shortened_log.hpp"
 #include "bucket/settings.hpp"
-#include "protocol/field_names.hpp"
 #include "protocol/ids.hpp"
 #include "protocol/read_from.hpp"
 
@@ -99,7 +98,7 @@ struct NewPlace {
   std::uint64_t value = 0;
 };
 
-// What `append`, `tail`, `log` and `reader` are told about a log.
+// What `append`, `tail`, `topic` and `group` are told about a topic.
 struct LogOptions {
   std::string name;  // empty: `messages`
   std::optional<std::uint32_t> part;
@@ -129,7 +128,7 @@ struct LogOptions {
   // `name` cannot tell this, because it is empty for `messages`.
   bool is_named = false;
 
-  // Returns false for a tail that older releases serve, too, and whose lines name no part.
+  // Returns false for a plain tail of the topic `messages`, whose lines name no partition.
   bool is_by_name() const { return !name.empty() || part || !reader.empty(); }
 };
 
@@ -156,9 +155,6 @@ struct Options {
   std::chrono::milliseconds timeout{10'000};
 
   LogOptions log;
-  // A command line with an older spelling gets the older output, on which scripts may rely.
-  bool has_older_name = false;
-  const FieldNames& words() const { return has_older_name ? older_words : standard_words; }
 
   std::optional<ReadFrom> from;  // tail
   std::optional<std::uint64_t> limit;

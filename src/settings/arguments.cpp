@@ -20,7 +20,6 @@ constexpr std::string_view typeset_dashes[] = {"–", "—", "−"};
 struct LongFlag {
   const Flag* flag = nullptr;
   std::optional<std::string> value;  // that stands behind a = in the same word
-  bool is_older_name = false;
 };
 
 std::string_view without_dashes(std::string_view word) {
@@ -29,19 +28,29 @@ std::string_view without_dashes(std::string_view word) {
   return word.starts_with('-') ? without_dashes(word.substr(1)) : word;
 }
 
-// A flag of one letter, such as -f, is none of these.
-LongFlag find_long_flag(const Command& command, std::string_view word) {
+// Returns the key of the name in --NAME or --NAME=VALUE, or an empty text for any other word, such as -f.
+std::string key_of_long_flag(std::string_view word) {
   const std::string_view rest = without_dashes(word);
-  const auto equals = std::min(rest.find('='), rest.size());
-  const std::string key = name_key(rest.substr(0, equals));
-  if (rest.size() == word.size() || key.size() < 2) return {};
-  for (const Flag& flag : command.flags) {
-    const bool is_older_name = name_key(flag.older_name) == key;
-    if (!is_older_name && (is_argument(flag) || name_key(long_name(flag)) != key)) continue;
-    return {&flag, equals < rest.size() ? std::optional(std::string(rest.substr(equals + 1))) : std::nullopt,
-            is_older_name};
-  }
-  return {};
+  const std::string key = name_key(rest.substr(0, rest.find('=')));
+  return rest.size() == word.size() || key.size() < 2 ? "" : key;
+}
+
+LongFlag find_by_key(const Command& command, std::string_view key, std::string_view word) {
+  const auto flag = std::ranges::find_if(command.flags, [key](const Flag& each) {
+    return is_same_name(is_argument(each) ? each.as_flag : long_name(each), key);
+  });
+  if (flag == command.flags.end()) return {};
+  const auto equals = word.find('=');
+  return {&*flag, equals == word.npos ? std::nullopt : std::optional(std::string(word.substr(equals + 1)))};
+}
+
+LongFlag find_long_flag(const Command& command, std::string_view word) {
+  return find_by_key(command, key_of_long_flag(word), word);
+}
+
+// Finds the flag that has replaced the one in `word`.
+LongFlag find_successor(const Command& command, std::string_view word) {
+  return find_by_key(command, successor_of(key_of_long_flag(word)), word);
 }
 
 const Flag* find_short_flag(const Command& command, char letter) {
@@ -98,7 +107,9 @@ class Parser {
     const std::string key = rest.size() < word.size() ? name_key(rest) : "";
     if (const LongFlag found = find_long_flag(command_, word); found.flag != nullptr) {
       take_flag(*found.flag, found.value);
-      if (found.is_older_name) parsed_.has_older_name = true;
+    } else if (find_successor(command_, word).flag != nullptr) {
+      // With a typeset dash the word would otherwise pass for an argument, and be stored as a message.
+      parsed_.left_over.push_back("--" + std::string(rest));
     } else if (!command_.dashed_number.empty() && is_dashed_number(word)) {
       take_flag(*find_long_flag(command_, command_.dashed_number).flag, word);
     } else if (key == "help" || word.starts_with("--help=")) {
@@ -170,8 +181,9 @@ class Parser {
 std::size_t words_of_flag(const Command& program, std::string_view word) {
   if (word.size() < 2 || without_dashes(word).size() == word.size()) return 0;
   for (const Command& command : program.commands) {
-    const LongFlag found = find_long_flag(command, word);
-    if (found.flag != nullptr && !is_switch(*found.flag) && !found.value) return 1 + found.flag->values;
+    for (const LongFlag& found : {find_long_flag(command, word), find_successor(command, word)}) {
+      if (found.flag != nullptr && !is_switch(*found.flag) && !found.value) return 1 + found.flag->values;
+    }
     if (const Flag* flag = waiting_short_flag(command, word)) return 1 + flag->values;
   }
   return 1;
@@ -191,7 +203,7 @@ std::string cut_command(const Command& program, std::vector<std::string>& words)
 Result<const Command*> find_command(const Command& program, const std::string& name) {
   std::vector<std::string> names;
   for (const Command& command : program.commands) {
-    if (name_key(command.name) == name_key(name) || is_same_name(command.older_name, name)) return &command;
+    if (is_same_name(command.name, name)) return &command;
     names.push_back(command.name);
   }
   return failure(std::errc::invalid_argument,
@@ -216,9 +228,7 @@ Result<Arguments> parse_arguments(const Command& program, const std::vector<std:
   if (name.empty() || (!words.empty() && words.front() == "--version")) return parse_for(program, words);
   const auto command = find_command(program, name);
   if (!command) return tl::unexpected(command.error());
-  auto parsed = parse_for(**command, words);
-  if (parsed && is_same_name((*command)->older_name, name)) parsed->has_older_name = true;
-  return parsed;
+  return parse_for(**command, words);
 }
 
 }  // namespace bellwether::settings

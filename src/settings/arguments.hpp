@@ -17,7 +17,6 @@ struct Arguments {
   std::vector<std::string> left_over{};  // the words that no flag takes; all, if the command passes them on
   bool asks_for_help = false;
   bool asks_for_version = false;
-  bool has_older_name = false;
 };
 
 // Takes -myport and --MyPort for --myport, flags in front of the command, "help COMMAND", and -20 where that has a meaning.

@@ -112,7 +112,7 @@ std::vector<std::string> known_variables(const Command& program) {
   for (const Flag& flag : program.flags) {
     if (!has_variable(program, flag)) continue;
     names.push_back(variable_of(long_name(flag)));
-    if (!flag.older_name.empty()) names.push_back(variable_of(flag.older_name));
+    if (!flag.stored_name.empty()) names.push_back(variable_of(flag.stored_name));
   }
   for (const Command& command : program.commands) {
     const auto more = known_variables(command);
@@ -170,7 +170,6 @@ Outcome read_settings(const Command& program, const std::vector<std::string>& ty
   }
   const Command& command = *arguments->command;
   if (&command != &program) outcome.command = command.name;
-  outcome.has_older_name = arguments->has_older_name;
   if (command.passes_arguments_on) {
     outcome.passed_on = std::move(arguments->left_over);
     return outcome;

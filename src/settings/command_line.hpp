@@ -28,8 +28,6 @@ struct Outcome {
   std::set<std::string> given;         // "--myport": from whichever source
   std::vector<std::string> passed_on;  // the arguments of a command that passes them on
   std::vector<std::string> warnings;   // about variables that nobody reads
-  // The command, or a flag on the command line, was typed in its older spelling.
-  bool has_older_name = false;
 };
 
 // The values are in the variables of the readers.

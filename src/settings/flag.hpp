@@ -32,8 +32,10 @@ struct Flag {
   bool is_never_empty = false;          // an empty value is a mistake, and does not count as none
   std::vector<std::string> excludes{};  // the first names of flags that cannot stand beside it
   std::string needs{};                  // the flag without which it says nothing
-  // A former spelling that is accepted wherever the name is. --help does not show it.
-  std::string older_name{};
+  // An argument may also be written as this flag, which --help does not show.
+  std::string as_flag{};
+  // Variables and configuration files outlive an upgrade, so they may use this former name. The command line may not.
+  std::string stored_name{};
   // The flag is too dangerous to be inherited from a variable or a configuration file.
   bool is_for_command_line_only = false;
   // Is called for each value of a variable or a configuration file that a stronger source overrides.
@@ -58,7 +60,6 @@ struct Command {  // a program, or one of its commands
   std::string config_flag{};
   std::string dashed_number{};       // the flag for which -20 is short
   bool passes_arguments_on = false;  // to another program, as they are
-  std::string older_name{};
   // What no section names is listed under "Options" or "Subcommands".
   std::vector<HelpSection> sections{};
 };

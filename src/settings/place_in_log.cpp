@@ -18,7 +18,7 @@ ReadFrom last_messages(std::uint64_t count) {
 Result<ReadFrom> read_from(std::string_view text) {
   const std::string_view bare = unquoted(text);
   const std::string word = lower_case(bare);
-  if (word == "latest" || word == "end") return ReadFrom{ReadFrom::Kind::end, 0};
+  if (word == "latest") return ReadFrom{ReadFrom::Kind::end, 0};
   // Offset 0 may have been dropped. A search for the time 0 finds the oldest retained message of each partition.
   if (word == "earliest") return ReadFrom{ReadFrom::Kind::time, 0};
   const bool is_last = bare.starts_with('-');

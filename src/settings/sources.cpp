@@ -50,7 +50,7 @@ void Sources::add_environment(const Environment& environment) {
   for (const Flag& flag : command_.flags) {
     std::string name = variable_of(long_name(flag));
     const bool is_set = environment.contains(name) && !trimmed(environment.at(name)).empty();
-    if (!is_set && !flag.older_name.empty()) name = variable_of(flag.older_name);
+    if (!is_set && !flag.stored_name.empty()) name = variable_of(flag.stored_name);
     const auto variable = environment.find(name);
     if (variable != environment.end() && !open[place_of(flag)] && flag.on_overridden)
       flag.on_overridden(variable->second, name);
@@ -78,7 +78,7 @@ Result<void> Sources::add_file() {
   for (const FileLine& line : *lines) {
     const auto flag = std::ranges::find_if(command_.flags, [&](const Flag& each) {
       return &each != &*config &&
-             (is_same_name(name_in_file(each), line.name) || is_same_name(each.older_name, line.name));
+             (is_same_name(name_in_file(each), line.name) || is_same_name(each.stored_name, line.name));
     });
     if (flag == command_.flags.end())
       return wrong(line.place, "unknown name " + in_quotes(line.name) + did_you_mean(line.name, names));

@@ -1,6 +1,7 @@
 #include "settings/suggestion.hpp"
 
 #include <algorithm>
+#include <array>
 #include <numeric>
 #include <utility>
 
@@ -10,6 +11,18 @@ namespace bellwether::settings {
 namespace {
 
 constexpr std::size_t too_far = 4;  // so many letters apart, it is no typing error
+
+constexpr auto successors = std::to_array<std::pair<std::string_view, std::string_view>>({
+    {"log", "topic"},
+    {"logs", "topics"},
+    {"reader", "group"},
+    {"readers", "groups"},
+    {"part", "partition"},
+    {"parts", "partitions"},
+    {"retain", "retention"},
+    {"syslog-log", "syslog-topic"},
+    {"no-new-logs", "no-new-topics"},
+});
 
 // How many letters have to be changed, added or removed to get from one to the other.
 std::size_t edit_distance(std::string_view a, std::string_view b) {
@@ -50,8 +63,16 @@ std::string nearest(std::string_view typed, const std::vector<std::string>& know
   return best;
 }
 
+std::string_view successor_of(std::string_view typed) {
+  for (const auto& [removed, successor] : successors) {
+    if (name_key(removed) == name_key(typed)) return successor;
+  }
+  return {};
+}
+
 std::string did_you_mean(std::string_view typed, const std::vector<std::string>& known) {
-  const std::string name = nearest(typed, known);
+  const auto successor = std::ranges::find(known, name_key(successor_of(typed)), name_key);
+  const std::string name = successor != known.end() ? *successor : nearest(typed, known);
   return name.empty() ? "" : " (did you mean " + name + "?)";
 }
 

@@ -37,7 +37,7 @@ TEST(Appending, KeepsAnyBytesUpToTheLargestMessage) {
 }
 
 TEST(Appending, AKeyOrANumberChoosesThePart) {
-  order({"ctl", "log", own_name(), "--parts", "4"});
+  order({"ctl", "topic", own_name(), "--partitions", "4"});
   Client client;
   // Kafka's Java client sends this key to part 2 of 4.
   EXPECT_EQ(client.append(own_name(), "a", {.key = "foobar"}).part, 2);

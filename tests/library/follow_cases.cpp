@@ -91,11 +91,11 @@ TEST(Following, ThePlaceIsSavedWhileTheReaderWaits) {
 }
 
 TEST(Following, EachPartHasItsPlaceAlsoWhenPartsAreAdded) {
-  order({"ctl", "log", own_name(), "--parts", "2"});
+  order({"ctl", "topic", own_name(), "--partitions", "2"});
   Client client;
   for (std::uint32_t i = 0; i < 4; ++i) client.append(own_name(), std::to_string(i), {.part = i % 2});
   EXPECT_EQ(rest_of(client, {.reader = "parts"}), numbers(0, 4));
-  order({"ctl", "log", own_name(), "--parts", "3"});
+  order({"ctl", "topic", own_name(), "--partitions", "3"});
   for (std::uint32_t i = 4; i < 6; ++i) client.append(own_name(), std::to_string(i), {.part = i % 2});
   EXPECT_EQ(rest_of(client, {.reader = "parts"}), numbers(4, 6));
   EXPECT_EQ(rest_of(client, {.reader = "parts"}), numbers(0, 0));
@@ -128,7 +128,7 @@ TEST(Following, WaitsForALogThatIsNotThereYet) {
   EXPECT_TRUE(fails(client.follow(own_name(), {.stops_at_end = true}).try_next(), Kind::refused, "no-log"));
   client.append(own_name(), "first");
   EXPECT_EQ(news.next()->text, "first");
-  order({"ctl", "log", own_name(), "--remove", "--yes"});
+  order({"ctl", "topic", own_name(), "--remove", "--yes"});
   EXPECT_TRUE(fails(news.try_next(), Kind::refused, "removed"));
 }
 

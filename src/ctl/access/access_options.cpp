@@ -137,8 +137,7 @@ settings::Command define_proxy(Options& options) {
                          .value = "N",
                          .usual = "8001",
                          .help = "the port to listen on; 0: any free one",
-                         .reader = settings::into_whole_number(options.port),
-                         .older_name = "--myport"});
+                         .reader = settings::into_whole_number(options.port)});
   return proxy;
 }
 

@@ -95,9 +95,7 @@ Result<nlohmann::json> relay_to_provider(SavedLogin& login, nlohmann::json field
     }
     const std::string message = printable(body.value("message", transport::status_text_of(*response)));
     if (response->status == 403) return failure(std::errc::permission_denied, message);
-    const bool is_older = response->status == 400 || response->status == 401;
-    why = {std::make_error_code(std::errc::io_error),
-           *member + ": " + (is_older ? "its release has no logins for terminals" : message)};
+    why = {std::make_error_code(std::errc::io_error), *member + ": " + message};
   }
   return tl::unexpected(why);
 }

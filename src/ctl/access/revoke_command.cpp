@@ -65,14 +65,6 @@ std::string why_label_is_wrong(const std::string& name, const SeenNames& seen) {
   return why;
 }
 
-// A release without logins takes the name of one for a mistake.
-std::string why_member_refused(const MemberStatus& member, const std::string& name, const Error& error) {
-  if (!access::as_login_name(name) || error.what.find("no token can have that name") == std::string::npos)
-    return error.what;
-  return "logins can be revoked once every member runs a release that has them: node " +
-         std::to_string(number(member.id)) + " (" + member.address + ") runs an older release";
-}
-
 // `missed` lists the members that have not confirmed the request.
 std::string outcome_of_revoking(const RevokeRequest& request, const std::string& missed) {
   const std::string tokens = access::is_login_name(request.name) ? "JWTs" : "tokens";
@@ -89,7 +81,6 @@ std::string outcome_of_revoking(const RevokeRequest& request, const std::string&
 
 int run_revoke(const Options& options) {
   const auto login = access::as_login_name(options.name);
-  // An older member ignores `undo`, and would revoke a token's name. It refuses the name of a login.
   if (options.undoes && !login)
     return not_done(
         "--undo is only for logins, whose names have the form LABEL:VALUE; a revoked token needs "
@@ -133,7 +124,7 @@ int run_revoke(const Options& options) {
     const auto answer = ask_one(member.address, request, options.timeout);
     is_done = is_done || answer;
     if (answer) continue;
-    why = why_member_refused(member, request.name, answer.error());
+    why = answer.error().what;
     miss(member);
   }
   if (is_done && !request.undo) {

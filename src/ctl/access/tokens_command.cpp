@@ -23,7 +23,7 @@
 namespace bellwether::ctl {
 namespace {
 
-// Of one name at all members.
+// Describes the use of one name at all members. Several tokens may have that name.
 struct InUse {
   std::set<std::string> last_days;
   std::set<std::string> rights;
@@ -35,12 +35,6 @@ struct InUse {
 std::string rights_in_words(const std::string& rights) {
   if (rights.empty()) return "status and metrics only";
   return rights.starts_with("until=") ? "status and metrics only, " + rights : rights;
-}
-
-// Several tokens may have one name. A member of an older release tells no rights.
-std::string rights_of_name(const InUse& in_use) {
-  const std::string text = join(in_use.rights, "; ", rights_in_words);
-  return text.empty() ? "unknown" : text;
 }
 
 std::string last_day_of(const nlohmann::json& token) {
@@ -94,7 +88,7 @@ int run_tokens(const Options& options) {
       InUse& in_use = by_name[token.at("name").get<std::string>()];
       in_use.email = token.value("email", in_use.email);
       in_use.last_days.insert(last_day_of(token));
-      if (token.contains("rights")) in_use.rights.insert(token.at("rights").get<std::string>());
+      in_use.rights.insert(token.at("rights").get<std::string>());
       const std::string id = std::to_string(number(member.id));
       if (!in_use.members.ends_with(id)) add_to_list(in_use.members, id);
     }
@@ -113,7 +107,7 @@ int run_tokens(const Options& options) {
   std::vector<TableRow> rows = {{"name", "last day, UTC", "seen within an hour by members", "rights"}};
   for (const auto& [name, in_use] : by_name)
     rows.push_back({in_use.email.empty() ? name : name + " <" + printable(in_use.email) + ">",
-                    join(in_use.last_days), in_use.members, rights_of_name(in_use)});
+                    join(in_use.last_days), in_use.members, join(in_use.rights, "; ", rights_in_words)});
   std::string text = as_table(rows);
   if (!revoked.empty()) text += "\nall revoked names: " + join(revoked) + "\n";
   if (!missed.empty()) text += "\nnot asked, since they do not answer: " + missed + "\n";

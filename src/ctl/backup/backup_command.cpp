@@ -85,7 +85,6 @@ class Run {
 
   Result<void> from_each() {
     std::string why;
-    bool may_pass = false;
     bool is_dropped = true;
     for (const std::string& address : members_to_ask(options_, writer_)) {
       auto done = from(address);
@@ -94,15 +93,13 @@ class Run {
       if (done || done.error().code == std::errc::operation_not_permitted) return done;
       add_to_list(why, done.error().what, "; ");
       is_dropped = is_dropped && done.error().code == std::errc::result_out_of_range;
-      may_pass = may_pass || (done.error().code != std::errc::result_out_of_range &&
-                              done.error().code != std::errc::not_supported);
     }
     if (is_dropped) {
       return failure(std::errc::result_out_of_range,
                      "no member still has the messages that follow those in " + options_.backup +
                          ". That backup stays valid: begin another backup in a new folder");
     }
-    return failure(may_pass ? std::errc::resource_unavailable_try_again : std::errc::not_supported, why);
+    return failure(std::errc::resource_unavailable_try_again, why);
   }
 
   Result<void> from(const std::string& address) {

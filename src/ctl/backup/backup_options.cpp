@@ -104,8 +104,7 @@ settings::Command define_restore(Options& options) {
         .help = "the topic to restore into the running cluster; with --data-dir, the one "
                 "that --to-offset refers to (default: messages)",
         .reader = settings::into_text(options.log_limit.log),
-        .is_never_empty = true,
-        .older_name = "--log"},
+        .is_never_empty = true},
        {.names = "--as",
         .value = "NAME",
         .help = "restore the topic under this name",
@@ -116,8 +115,7 @@ settings::Command define_restore(Options& options) {
         .value = "N",
         .help = "the partition that --to-offset refers to (default: 0)",
         .reader = settings::into_whole_number(options.log_limit.partition),
-        .needs = "--to-offset",
-        .older_name = "--part"},
+        .needs = "--to-offset"},
        {.names = "--to-time",
         .value = "TIME",
         .help = "restore up to, but not including, this time, such as 10m (ago) or "

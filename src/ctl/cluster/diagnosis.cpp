@@ -28,12 +28,10 @@ class MergedProblems {
   // A member that is cut off takes all the others for dead.
   void add_list(const Json& list, bool is_cut_off) {
     const std::vector<Json> known = problems_;
-    for (Json problem : list.at("problems")) {
+    for (const Json& problem : list.at("problems")) {
       if (is_cut_off && kind_of(problem) == Kind::member_down) continue;
-      const bool knows_silences = problem.contains("subject");
-      if (!knows_silences) problem["subject"] = subject_in_older(problem);
       if (std::ranges::any_of(known, [&](const Json& other) { return repeats(problem, other); })) continue;
-      knows_silences ? problems_.push_back(std::move(problem)) : add_unless_silenced(std::move(problem));
+      problems_.push_back(problem);
     }
     note_ = list.value("note", note_);
     more_ = std::max(more_, list.value("more", 0));
@@ -81,25 +79,6 @@ class MergedProblems {
     const Kind last =
         one.value("scope", "") == "applications" ? Kind::critical_service : Kind::compaction_overdue;
     return problems::kind_named(one.value("kind", "")).value_or(last);
-  }
-
-  // Returns an empty text if an older release's problem does not tell its subject.
-  static std::string subject_in_older(const Json& problem) {
-    switch (problems::traits_of(kind_of(problem)).subject) {
-      case problems::Subject::cluster:
-        return problems::whole_cluster;
-      case problems::Subject::member:
-        return problem.value("member", Json()).dump();
-      case problems::Subject::topic:
-        return problem.value("topic", "");
-      case problems::Subject::group:
-        return problem.value("group", "");
-      case problems::Subject::service:
-        return problem.value("service", "");
-      case problems::Subject::name:
-        break;
-    }
-    return {};
   }
 
   static bool repeats(const Json& problem, const Json& known) {
@@ -186,8 +165,7 @@ Result<Diagnosis> diagnose(const std::vector<Examination>& all, const std::strin
   if (lists.empty()) return failure(std::errc::io_error, errors);
   // The first description of a problem is kept. The leader's is the best, because it knows why a backup fails.
   std::ranges::stable_sort(lists, {}, [](const auto& list) {
-    return std::tuple(!list.first->leader, !list.second.contains("silences"),
-                      list.first->role != MemberRole::leader);
+    return std::tuple(!list.first->leader, list.first->role != MemberRole::leader);
   });
   const StatusAnswer& best = *lists.front().first;
   MergedProblems merged;

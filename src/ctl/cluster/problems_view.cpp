@@ -172,7 +172,6 @@ std::optional<std::string> problems_at(const std::string& member, const Options&
 }
 
 std::string problems_of(const std::string& kind, const std::string& name, const Options& options) {
-  if (options.has_older_name) return {};
   const auto list =
       ask_for_problems(options.members, optional_list_within, kind + "=" + client::percent_encoded(name));
   const std::string text = list ? show_problems(*list, options) : "";
@@ -195,8 +194,6 @@ int run_doctor(const Options& options) {
 int run_silence(const Options& options) {
   if (options.problem.kind.empty()) return list_silences(options);
   const auto sent = send_silence(options);
-  if (!sent && sent.error().code == std::errc::not_supported)
-    return not_done("the member runs an older release without silences: ask an upgraded member");
   if (!sent) return not_done(sent.error().what);
   return options.problem.removes ? print_done(options, "the silence is removed") : list_silences(options);
 }

@@ -21,7 +21,7 @@ Viewer viewer_of(const Options& options);
 
 // Sums up the response to GET /v1/topics. Returns an empty text if it lists no topic but `messages`.
 std::string summarize_topics(std::string_view listing);
-// `topics` is such a summary. `problems` is nullopt for a member of an older release, which has no such list.
+// `topics` is such a summary. `problems` is nullopt if the list was not fetched, and the status's own warnings are shown then.
 std::string show_status(const StatusAnswer& status, const Viewer& viewer, const std::string& topics = {},
                         const std::optional<std::string>& problems = {});
 // The members, and what to do about those that are silent for long.

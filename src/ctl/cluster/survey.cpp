@@ -52,13 +52,7 @@ class Survey {
       co_return;
     }
     co_await begin_others(one);
-    const std::string& scope = options_.problem.scope;
-    if (!scope.empty()) one->list = co_await ask_for_list(one, true);
-    // An older release refuses the parameter `scope`.
-    if (!one->list) one->list = co_await ask_for_list(one, false);
-    if (!one->list && one->list.error().code == std::errc::not_supported)
-      one->list.error().what =
-          one->address + " runs an older release without a list of problems: use bellwetherctl status";
+    one->list = co_await ask_for_list(one);
     has_list_ = has_list_ || one->list.has_value();
   }
 
@@ -84,11 +78,12 @@ class Survey {
     }
   }
 
-  asio::awaitable<Result<std::string>> ask_for_list(const Examination* one, bool with_scope) {
+  asio::awaitable<Result<std::string>> ask_for_list(const Examination* one) {
     client::Members& only = targets_.emplace_back(std::vector<std::string>(1, one->address));
     const auto http = client::HttpClient::for_one_round(io_.get_executor(), only, options_.timeout);
     client::HttpCall call{.target = "/v1/problems?" + query_};
-    if (with_scope) call.target += (query_.empty() ? "scope=" : "&scope=") + options_.problem.scope;
+    const std::string& scope = options_.problem.scope;
+    if (!scope.empty()) call.target += (query_.empty() ? "scope=" : "&scope=") + scope;
     client::HttpTerms terms;
     const auto served = co_await http->call(std::move(call), std::move(terms));
     co_return served ? json_about_logs(*served) : served.error().last.and_then(json_about_logs);

@@ -62,10 +62,9 @@ Result<std::string> holding_lease(const Options& options, const std::string& nam
 }  // namespace
 
 Result<std::vector<LockedKey>> read_locks(const Options& options, const std::string& prefix) {
-  const auto answer = ask_store(options, {.target = "/v1/locks?limit=1000000"}, {404});
+  const auto answer = ask_store(options, {.target = "/v1/locks?limit=1000000"});
   if (!answer) return tl::unexpected(answer.error());
   std::vector<LockedKey> locks;
-  if (answer->status == 404) return locks;  // a release that cannot tell
   const nlohmann::json overview = nlohmann::json::parse(answer->body);
   for (const nlohmann::json& lock : overview.at("locks")) {
     const std::string key = lock.at("key");
@@ -78,11 +77,9 @@ Result<std::vector<LockedKey>> read_locks(const Options& options, const std::str
 }
 
 Result<std::vector<LockedKey>> read_etcd_locks(const Options& options, const std::string& prefix) {
-  // An older release does not know the path.
-  const auto response = ask_store(options, {.target = "/v1/leases?limit=1000000"}, {404});
+  const auto response = ask_store(options, {.target = "/v1/leases?limit=1000000"});
   if (!response) return tl::unexpected(response.error());
   std::vector<LockedKey> locks;
-  if (response->status == 404) return locks;
   const nlohmann::json overview = nlohmann::json::parse(response->body);
   for (const auto& [name, leases] : contenders_among(options, overview.at("leases"))) {
     if (!name.starts_with(prefix)) continue;

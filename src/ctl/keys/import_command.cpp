@@ -297,7 +297,7 @@ class Import {
       std::chrono::steady_clock::now() + std::chrono::seconds(1);
 };
 
-// Returns nullopt if the member's metrics do not tell, as with an older release.
+// Returns nullopt if the member's metrics do not tell.
 std::optional<std::int64_t> free_store_bytes(const Options& options) {
   const auto metrics = ask_store(options, {.target = "/metrics"});
   if (!metrics) return std::nullopt;

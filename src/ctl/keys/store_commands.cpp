@@ -48,13 +48,12 @@ int run_keys(const Options& options) {
 int run_export(const Options& options) {
   if (options.registry) return run_schema_copy(options);
   if (options.log.is_named) return run_topic_export(options);
-  // Older members mark the keys with a lease only if `lines` has this value.
-  const auto answer =
-      ask_store(options, {.target = path_of_key(options.key) + "?recurse&lines=leases"}, {404});
+  const auto answer = ask_store(options, {.target = path_of_key(options.key) + "?recurse&lines"}, {404});
   if (!answer) return not_done(answer.error().what);
   if (answer->status == 404) return not_done("there is no key that begins with " + options.key);
   if (header_of(*answer, "Content-Type") != "application/x-ndjson")
-    return not_done("this member has a release that does not know this call yet: ask another one");
+    return not_done(answer->member +
+                    " is not a Bellwether member; for the keys of Consul, use consul kv export");
   std::string lasting;
   std::size_t leased = 0;
   for (std::string_view rest = answer->body; !rest.empty();) {

@@ -24,9 +24,7 @@ using Json = nlohmann::json;
 class QueueSetup {
  public:
   explicit QueueSetup(const Options& options)
-      : options_(options),
-        name_(log_name_in(options)),
-        path_(path_in(standard_words, client::path_of_group(name_))) {}
+      : options_(options), name_(log_name_in(options)), path_(client::path_of_group(name_)) {}
 
   Result<void> run() {
     if (auto seen = look_at_group(); !seen) return seen;
@@ -64,11 +62,7 @@ class QueueSetup {
   Result<void> look_at_group() {
     const auto response = ask_http(options_.members, options_.timeout, {.target = path_}, terms_about_logs());
     const auto json = response.and_then(json_about_logs);
-    if (!json) {
-      const bool is_missing =
-          response && response->status == 404 && json.error().code != std::errc::not_supported;
-      return is_missing ? Result<void>() : tl::unexpected(json.error());
-    }
+    if (!json) return response && response->status == 404 ? Result<void>() : tl::unexpected(json.error());
     group_ = Json::parse(*json);
     if (is_share_group(group_)) return {};
     return failure(std::errc::file_exists, "there is a consumer group " + name_ +
@@ -88,9 +82,9 @@ class QueueSetup {
 
   Result<void> put_configs(const Json& edits) {
     const Json body = {{"configs", edits}};
-    return ask_for_json(options_, {"PUT", path_, body.dump()})
-        .map([this](const Json& group) { configs_ = group.at("configs"); })
-        .map_error(explain_config_error);
+    return ask_for_json(options_, {"PUT", path_, body.dump()}).map([this](const Json& group) {
+      configs_ = group.at("configs");
+    });
   }
 
   // Configs may exist before their group, and only a change without edits returns them then.
@@ -122,24 +116,11 @@ class QueueSetup {
     return {};
   }
 
-  // A group that exists keeps its mode. During an upgrade a new one does without, because it works that way, too.
+  // A group that exists keeps its mode.
   Result<void> add_window_mode() {
     const std::string name(window_mode_config);
     if (group_.is_object() || configs_.contains(name) || options_.log.configs.contains(name)) return {};
-    const Json body = {{"configs", {{name, "unfinished"}}}};
-    const auto response =
-        ask_http(options_.members, options_.timeout, {"PUT", path_, body.dump()}, terms_about_logs());
-    // An older member does not know the config, and a newer one names the older ones.
-    if (response && (response->status == 400 || response->status == 501)) {
-      warn(
-          "a member runs an older release, so a stuck job can hold up this queue. After the upgrade, run:\n  "
-          "bellwetherctl queue " +
-          settings::shell_word(name_) + " --config " + name + "=unfinished");
-      return {};
-    }
-    return response.and_then(json_about_logs).map([this](const std::string& json) {
-      configs_ = Json::parse(json).at("configs");
-    });
+    return put_configs({{name, "unfinished"}});
   }
 
   Result<void> add_topics() {
@@ -158,7 +139,7 @@ class QueueSetup {
     const auto found = ask_about_topic(options_, topic);
     if (!found && found.error().code != no_such_topic) return tl::unexpected(found.error());
     Json change = Json::object();
-    if (!found || partitions.value_or(0) > found->partitions) change["parts"] = partitions.value_or(1);
+    if (!found || partitions.value_or(0) > found->partitions) change["partitions"] = partitions.value_or(1);
     const std::string allowance(dead_letter_allowance_config);
     if (takes_letters &&
         !(found && Json::parse(found->json).value("configs", Json::object()).contains(allowance)))
@@ -218,13 +199,13 @@ int run_queue(const Options& options) {
 }
 
 int run_queues(const Options& options) {
-  auto response = ask_about_groups(options, options.json ? "/v1/groups" : "/v1/readers");
+  auto response = ask_about_groups(options, "/v1/groups");
   if (!response) return not_done(response.error().what);
   if (options.json) {
     std::erase_if(response->at("groups").get_ref<Json::array_t&>(), std::not_fn(is_share_group));
     return print(response->dump(-1, ' ', true) + "\n");
   }
-  const std::string table = share_groups_table(response->at("readers"));
+  const std::string table = share_groups_table(response->at("groups"));
   return print(table.empty() ? "there are no queues; bellwetherctl queue NAME creates one\n" : table);
 }
 

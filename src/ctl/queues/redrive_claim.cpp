@@ -49,9 +49,10 @@ Result<void> RedriveClaim::ask_for(std::chrono::seconds duration) {
       ask_http(options_.members, options_.timeout, call, terms_about_logs(), Retry::writes_too);
   if (!response) return tl::unexpected(response.error());
   const auto json = json_about_logs(*response);
-  if (json) renewed_at_ = began;
-  // An older member does not know the call, and an older leader does not understand the relayed one.
-  if (json || response->status == 400 || response->status == 404 || response->status == 501) return {};
+  if (json) {
+    renewed_at_ = began;
+    return {};
+  }
   if (response->status == 409) return failure(std::errc::device_or_resource_busy, json.error().what);
   return tl::unexpected(json.error());
 }

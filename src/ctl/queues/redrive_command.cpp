@@ -65,8 +65,7 @@ class Redrive {
         name_(options.log.reader),
         group_(std::move(group)),
         letters_(std::move(letters)),
-        commits_path_(
-            path_in(standard_words, client::path_of_group(name_ + std::string(redrive_group_suffix)))),
+        commits_path_(client::path_of_group(name_ + std::string(redrive_group_suffix))),
         claim_(options, commits_path_ + "/" + letters_) {}
 
   Result<void> run() {
@@ -234,7 +233,7 @@ class Redrive {
 
 int run_redrive(const Options& options) {
   const std::string name = printable(options.log.reader);
-  const std::string path = path_in(standard_words, client::path_of_group(options.log.reader));
+  const std::string path = client::path_of_group(options.log.reader);
   const auto group = ask_for_json(options, {.target = path});
   if (!group) return not_done(group.error().what);
   if (!is_share_group(*group)) return not_done(name + " is a consumer group, which has no dead letters");

@@ -45,7 +45,7 @@ class JobWorker {
         program_(std::move(program)),
         topic_(log_name_in(options)),
         group_(options.log.reader.empty() ? topic_ : options.log.reader),
-        path_(path_in(standard_words, client::path_of_group(group_)) + "/" + topic_ + "/") {}
+        path_(client::path_of_group(group_) + "/" + topic_ + "/") {}
 
   int run() {
     if (const auto started = guard_.start(options_.parallel); !started) return not_done(started.error().what);
@@ -126,7 +126,7 @@ class JobWorker {
     job_ended_.notify();
   }
 
-  // A member that is older or has a full disk may be followed by one that serves the call.
+  // A member that has a full disk may be followed by one that serves the call.
   asio::awaitable<client::HttpClient::Outcome> post(const std::string& call, client::HttpTerms terms) {
     terms.is_unsupported = [usual =
                                 terms_about_logs().is_unsupported](const client::MemberResponse& response) {
@@ -164,14 +164,10 @@ class JobWorker {
   }
 
   void start_jobs(const client::HttpClient::Outcome& response) {
-    if (!response) {
-      const auto last = response.error().last.and_then(json_about_logs);
-      const bool is_older = !last && last.error().code == std::errc::not_supported;
-      return stop(not_done(response.error().error.what + (is_older ? "; upgrade every member first" : "")));
-    }
+    if (!response) return stop(not_done(response.error().error.what));
     if (response->status != 200) {
       const Error error = json_about_logs(*response).error();
-      const bool is_missing = response->status == 404 && error.code != std::errc::not_supported;
+      const bool is_missing = response->status == 404;
       return stop(not_done(error.what + (is_missing ? "; bellwetherctl queue NAME creates a queue" : "")));
     }
     auto jobs = jobs_in(response->body);

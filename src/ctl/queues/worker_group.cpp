@@ -7,7 +7,6 @@
 #include "base/printable.hpp"
 #include "client/offset_commits.hpp"
 #include "ctl/commands.hpp"
-#include "ctl/http_calls.hpp"
 #include "ctl/topics/queue_view.hpp"
 #include "protocol/group_configs.hpp"
 #include "protocol/topic_configs.hpp"
@@ -33,7 +32,7 @@ class WorkerGroup {
       : call_(std::move(call)),
         group_(std::move(group)),
         topic_(std::move(topic)),
-        path_(path_in(standard_words, client::path_of_group(group_))) {}
+        path_(client::path_of_group(group_)) {}
 
   asio::awaitable<void> prepare() {
     // The first take explains a missing topic, a consumer group and a lack of permissions.

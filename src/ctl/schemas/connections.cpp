@@ -19,7 +19,7 @@ constexpr transport::Backoff::Range registry_retry_waits{std::chrono::millisecon
                                                          std::chrono::milliseconds(1000)};
 constexpr std::size_t registry_response_bytes_max = std::size_t{64} << 20;
 
-// Every error of a registry has this field, and those of other servers and of older members do not.
+// Every error of a registry has this field, and those of other servers do not.
 bool is_registry_error(const transport::HttpResponse& response) {
   return response.body.find("\"error_code\"") != std::string::npos;
 }
@@ -67,7 +67,7 @@ class ClusterConnection {
       const client::HttpFailure& failed = outcome.error();
       if (failed.last && lacks_registry(*failed.last)) {
         return failure(std::errc::not_supported,
-                       failed.last->member + " has an older release without a schema registry; upgrade it");
+                       failed.last->member + " has no schema registry; name a member with --clusterip");
       }
       if (failed.error.code == std::errc::operation_not_permitted || !pace.wait())
         return tl::unexpected(failed.error);

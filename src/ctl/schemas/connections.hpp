@@ -12,7 +12,7 @@
 
 namespace bellwether::ctl {
 
-// The calls go to any member, and pass over those whose release has no registry.
+// The calls go to any member, and pass over a server that has no registry, such as an agent.
 RegistryCall connect_to_cluster(std::vector<std::string> members, std::chrono::milliseconds timeout);
 
 // The error does not repeat the text, which may have a password.

@@ -16,14 +16,8 @@ using Json = nlohmann::json;
 
 // Returns all hosts, or the one that the options name.
 Result<Json> ask_for_hosts(const Options& options) {
-  const auto answer = ask_store(options, {.target = "/v1/hosts?limit=10000"}, {404});
+  const auto answer = ask_store(options, {.target = "/v1/hosts?limit=10000"});
   if (!answer) return tl::unexpected(answer.error());
-  // An older member refuses an unknown path in JSON. An agent says in plain text whom to ask.
-  if (answer->status == 404 && !answer->body.starts_with('{'))
-    return failure(std::errc::not_supported, client::reason_of(*answer));
-  if (answer->status == 404)
-    return failure(std::errc::not_supported,
-                   answer->member + " runs a release without agents: upgrade all members first");
   Json hosts = Json::parse(answer->body).at("hosts");
   const std::string wanted = ascii::lower_case(options.key);
   std::erase_if(hosts.get_ref<Json::array_t&>(), [&](const Json& host) {

@@ -115,8 +115,7 @@ class Append {
     const std::string offset = each.offset ? std::to_string(*each.offset) : "null";
     std::string line = "{\"offset\":" + offset + ",\"count\":" + std::to_string(each.count);
     if (!options_.log.name.empty())
-      line += std::string(",\"") + options_.words().partition +
-              "\":" + (each.offset ? std::to_string(each.part) : "null");
+      line += ",\"partition\":" + (each.offset ? std::to_string(each.part) : "null");
     write_to_stdout(line + "}\n");
   }
 
@@ -139,8 +138,7 @@ class Append {
 
   std::string in_words() const {
     std::string place = first_.offset ? " at offset " + std::to_string(*first_.offset) : "";
-    if (first_.offset && !options_.log.name.empty())
-      place += std::string(" of ") + options_.words().partition + " " + std::to_string(first_.part);
+    if (first_.offset && !options_.log.name.empty()) place += " of partition " + std::to_string(first_.part);
     if (Terminal::is_there()) place += " in the topic " + log_name_in(options_);
     if (stored_ == 1) return "stored" + place + "\n";
     return std::to_string(stored_) + " messages are stored" + (stored_ == 0 ? "" : ", the first" + place) +

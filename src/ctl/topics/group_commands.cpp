@@ -19,31 +19,30 @@ namespace {
 
 using Json = nlohmann::json;
 
-std::string losses_of(const Json& group, const FieldNames& fields = older_words) {
+std::string losses_of(const Json& group) {
   std::string text;
-  for (const Json& topic : group.at(fields.topics)) {
+  for (const Json& topic : group.at("topics")) {
     if (topic.contains("lost"))
       text += cell(group, "name") + " has lost " + cell(topic, "lost") + " of the messages of " +
-              cell(topic, fields.topic) + ", which were deleted unread\n";
+              cell(topic, "topic") + ", which were deleted unread\n";
   }
   return text;
 }
 
-std::string show_groups(const Json& answer, const Options& options) {
-  const FieldNames& words = options.words();
-  std::vector<TableRow> rows = {{words.group, "members", words.topic, words.lag}};
+std::string show_groups(const Json& answer, const Options& /*options*/) {
+  std::vector<TableRow> rows = {{"group", "members", "topic", "lag"}};
   std::string losses;
-  for (const Json& group : answer.at("readers")) {
-    if (is_share_group(group) && !options.has_older_name) continue;
+  for (const Json& group : answer.at("groups")) {
+    if (is_share_group(group)) continue;
     losses += losses_of(group);
     const std::string name = cell(group, "name"), members = cell(group, "members");
-    if (group.at("logs").empty()) rows.push_back({name, members, "-", "-"});
-    for (const Json& topic : group.at("logs"))
-      rows.push_back({name, members, cell(topic, "log"), cell(topic, "behind")});
+    if (group.at("topics").empty()) rows.push_back({name, members, "-", "-"});
+    for (const Json& topic : group.at("topics"))
+      rows.push_back({name, members, cell(topic, "topic"), cell(topic, "lag")});
   }
-  const std::string queues = options.has_older_name ? "" : share_groups_table(answer.at("readers"));
+  const std::string queues = share_groups_table(answer.at("groups"));
   if (rows.size() > 1) return as_table(rows) + losses + (queues.empty() ? "" : "\n") + queues;
-  return queues.empty() ? std::string("there are no ") + words.groups + "\n" : queues;
+  return queues.empty() ? "there are no groups\n" : queues;
 }
 
 std::string consumers_table(const Json& group) {
@@ -63,79 +62,57 @@ std::string consumers_table(const Json& group) {
 }
 
 std::string show_group(const Json& group, const Options& options) {
-  if (is_share_group(group) && group.contains(standard_words.topics))
+  if (is_share_group(group))
     return share_group_tables(group) + consumers_table(group) +
            (options.log.lists_jobs ? unfinished_jobs_table(group) : "") +
            problems_of("group", options.log.reader, options);
-  const FieldNames& words = options.words();
-  std::vector<TableRow> rows = {{words.topic, words.partition, words.offset, "end", words.lag}};
-  if (!options.has_older_name) rows.back().insert(rows.back().end(), {"last commit", "client", "host"});
-  const FieldNames& fields = group.contains(older_words.topics) ? older_words : standard_words;
+  std::vector<TableRow> rows = {
+      {"topic", "partition", "offset", "end", "lag", "last commit", "client", "host"}};
   std::uint64_t lag = 0;
   const auto add_row = [&](const std::string& topic, const Json& row) {
-    lag += number_at(row, fields.lag).value_or(0);
-    rows.push_back({topic, cell(row, fields.partition), cell(row, fields.offset), cell(row, "end"),
-                    cell(row, fields.lag)});
+    lag += number_at(row, "lag").value_or(0);
     const Json owner = row.value("owner", Json());
-    if (!options.has_older_name)
-      rows.back().insert(rows.back().end(),
-                         {cell(row, "committed"), cell(owner, "client_id"), cell(owner, "host")});
+    rows.push_back({topic, cell(row, "partition"), cell(row, "offset"), cell(row, "end"), cell(row, "lag"),
+                    cell(row, "committed"), cell(owner, "client_id"), cell(owner, "host")});
   };
   GroupOffsets lagging;
-  for (const Json& subscribed : group.at(fields.topics)) {
-    for (const Json& committed : subscribed.at(fields.offsets)) {
-      add_row(cell(subscribed, fields.topic), committed);
+  for (const Json& subscribed : group.at("topics")) {
+    for (const Json& committed : subscribed.at("offsets")) {
+      add_row(cell(subscribed, "topic"), committed);
       // The offset may be that of the previous transaction's marker.
-      if (committed.at(fields.lag) != 0 && !options.has_older_name)
-        lagging[{cell(subscribed, fields.topic), committed.value(fields.partition, 0U)}] =
-            committed.at(fields.offset).get<Offset>() + 1;
+      if (committed.at("lag") != 0)
+        lagging[{cell(subscribed, "topic"), committed.value("partition", 0U)}] =
+            committed.at("offset").get<Offset>() + 1;
     }
   }
   for (const Json& row : group.value("uncommitted", Json::array())) add_row(cell(row, "topic"), row);
-  lag = std::max(lag, number_at(group, fields.lag).value_or(0));
-  return as_table({{words.group, "members", words.lag},
+  lag = std::max(lag, number_at(group, "lag").value_or(0));
+  return as_table({{"group", "members", "lag"},
                    {cell(group, "name"), cell(group, "members"), std::to_string(lag)}}) +
-         "\n" + (options.has_older_name ? "" : configs_table(group)) + as_table(rows) +
-         losses_of(group, fields) + transactions_holding(lagging, options) + consumers_table(group) +
+         "\n" + configs_table(group) + as_table(rows) + losses_of(group) +
+         transactions_holding(lagging, options) + consumers_table(group) +
          problems_of("group", options.log.reader, options);
-}
-
-// An older release knows the call's path, but not its method.
-Result<std::string> ask_newer_member(const Options& options, const client::HttpCall& call,
-                                     const char* action) {
-  constexpr int method_not_allowed = 405;
-  client::HttpTerms terms = terms_about_logs();
-  if (call.method == "DELETE") terms.held = http_workers_wait;
-  terms.is_unsupported = [usual = terms.is_unsupported](const client::MemberResponse& response) {
-    return response.status == method_not_allowed || usual(response);
-  };
-  const auto response = ask_http(options.members, options.timeout, call, terms);
-  if (response && response->status == method_not_allowed)
-    return failure(std::errc::not_supported,
-                   response->member + " runs an older release that cannot " + action + ": upgrade it first");
-  return response.and_then(json_about_logs);
 }
 
 int set_group_configs(const Options& options, const std::string& path) {
   Json change;
   for (const auto& [name, value] : options.log.configs)
     change["configs"][name] = value.empty() ? Json() : Json(value);
-  const auto response = ask_newer_member(options, {"PUT", path, change.dump()}, "configure a group");
-  if (!response) return not_done(explain_config_error(response.error()).what);
-  const Json group = Json::parse(*response);
-  if (options.json) return print(group.dump(-1, ' ', true) + "\n");
-  const std::string table = configs_table(group);
+  const auto group = ask_for_json(options, {"PUT", path, change.dump()});
+  if (!group) return not_done(group.error().what);
+  if (options.json) return print(group->dump(-1, ' ', true) + "\n");
+  const std::string table = configs_table(*group);
   return print(table.empty() ? "all configs have their defaults\n" : table.substr(0, table.size() - 1));
 }
 
 int print_groups(const Options& options, const std::string& path, const FormatResponse& show) {
-  const auto response = ask_about_groups(options, options.json ? path_in(options.words(), path) : path);
+  const auto response = ask_about_groups(options, path);
   if (!response) return not_done(response.error().what);
   return print(options.json ? response->dump(-1, ' ', true) + "\n" : show(*response, options));
 }
 
 int print_group_with_jobs(const Options& options, const std::string& path) {
-  const auto group = ask_about_groups(options, path_in(standard_words, path) + "?jobs=true");
+  const auto group = ask_about_groups(options, path + "?jobs=true");
   if (!group) return not_done(group.error().what);
   if (!is_share_group(*group))
     return not_done(printable(options.log.reader) + " is a consumer group, which has no jobs");
@@ -147,15 +124,16 @@ int remove_offsets_in_topic(const Options& options, const std::string& path) {
       "the offsets of the group " + printable(options.log.reader) + " in " + log_name_in(options);
   if (!is_meant(options, "Remove " + what + "? The group then forgets how far it has read that topic."))
     return 1;
-  const auto done =
-      ask_newer_member(options, {.method = "DELETE", .target = path + "/" + log_name_in(options)},
-                       "remove one topic's offsets");
+  client::HttpTerms terms = terms_about_logs();
+  terms.held = http_workers_wait;
+  const client::HttpCall call{.method = "DELETE", .target = path + "/" + log_name_in(options)};
+  const auto done = ask_http(options.members, options.timeout, call, terms).and_then(json_about_logs);
   return done ? print_done(options, what + " are removed") : not_done(done.error().what);
 }
 
 }  // namespace
 
-int run_readers(const Options& options) { return print_groups(options, "/v1/readers", show_groups); }
+int run_readers(const Options& options) { return print_groups(options, "/v1/groups", show_groups); }
 
 int run_reader(const Options& options) {
   const LogOptions& asked = options.log;
@@ -163,20 +141,14 @@ int run_reader(const Options& options) {
   if (!asked.configs.empty()) return set_group_configs(options, path);
   if (asked.removes && asked.is_named) return remove_offsets_in_topic(options, path);
   if (asked.removes) {
-    const std::string what = std::string("the ") + options.words().group + " " + printable(asked.reader);
+    const std::string what = "the group " + printable(asked.reader);
     return remove_if_meant(options, path, what, [](const Json& found) {
-      return "its offsets in " + std::to_string(found.at("logs").size()) + " of the topics";
+      return "its offsets in " + std::to_string(found.at("topics").size()) + " of the topics";
     });
   }
   if (asked.to || asked.shift) return run_group_reset(options);
   if (asked.lists_jobs) return print_group_with_jobs(options, path);
   if (asks_for_list(options, path)) return run_readers(options);
-  if (!options.has_older_name && !options.json) {
-    // Only the newer path tells the consumers.
-    const auto group = ask_about_groups(options, path_in(standard_words, path));
-    if (group) return print(show_group(*group, options));
-    if (group.error().code != std::errc::not_supported) return not_done(group.error().what);
-  }
   return print_groups(options, path, show_group);
 }
 

@@ -6,8 +6,8 @@
 #include "client/offset_commits.hpp"
 #include "ctl/commands.hpp"
 #include "ctl/confirmation.hpp"
-#include "ctl/http_calls.hpp"
 #include "ctl/topics/group_view.hpp"
+#include "ctl/topics/topic_commands.hpp"
 #include "protocol/plain_json.hpp"
 
 namespace bellwether::ctl {
@@ -18,7 +18,7 @@ using Json = nlohmann::json;
 Json body_of_reset(const LogOptions& log) {
   using Kind = NewPlace::Kind;
   Json body = {{"back", true}, {"create", log.creates}};
-  if (log.part) body["part"] = *log.part;
+  if (log.part) body["partition"] = *log.part;
   if (log.is_share) body["type"] = "share";
   if (log.dry_run) body["dry_run"] = true;
   if (log.shift) {
@@ -26,56 +26,26 @@ Json body_of_reset(const LogOptions& log) {
   } else if (log.to->kind == Kind::time) {
     body["since"] = rfc3339(log.to->value);
   } else if (log.to->kind == Kind::offset) {
-    body["next"] = log.to->value;
+    body["offset"] = log.to->value;
   } else {
-    body["next"] = log.to->kind == Kind::start ? "start" : "end";
+    body["offset"] = log.to->kind == Kind::start ? "earliest" : "latest";
   }
   return body;
 }
 
-// Scripts for earlier releases parse the output, and create groups by a reset.
-bool is_older_reset(const Options& options) {
-  return options.has_older_name && !options.log.shift && !options.log.dry_run;
-}
-
-bool is_refused_with(const Result<std::string>& response, std::string_view words) {
-  return !response && response.error().what.starts_with(words);
-}
-
-Result<std::string> send_reset(const Options& options, Json body) {
-  const auto ask = [&options](const client::HttpCall& call) {
-    return ask_http(options.members, options.timeout, call, terms_about_logs()).and_then(json_about_logs);
-  };
-  const std::string group = client::path_of_group(options.log.reader);
-  const std::string path =
-      path_in(options.json ? options.words() : older_words, group + "/" + log_name_in(options));
-  auto response = ask({"PUT", path, body.dump()});
-  if (!is_refused_with(response, "this call knows no field")) return response;
-  if (options.log.is_share)
-    return failure(std::errc::not_supported, "this member is too old for share groups: upgrade it first");
-  if (options.log.shift || options.log.dry_run)
-    return failure(std::errc::not_supported,
-                   "this member is too old for --shift and --dry-run: ask an upgraded one");
-  if (body.at("create") == false) {
-    if (auto found = ask({.target = group}); !found) return found;
-  }
-  body.erase("create");
-  return ask({"PUT", path, body.dump()});
+Result<Json> send_reset(const Options& options, const Json& body) {
+  const std::string path = client::path_of_group(options.log.reader) + "/" + log_name_in(options);
+  return ask_for_json(options, {"PUT", path, body.dump()});
 }
 
 std::string show_reset(const Json& response, const Options& options) {
-  const bool is_older = is_older_reset(options);
-  const char* verb = is_older ? " goes on with" : options.log.dry_run ? " would resume at" : " resumes at";
+  const char* verb = options.log.dry_run ? " would resume at" : " resumes at";
   std::string text;
-  for (const Json& committed : response.at("places")) {
-    text += printable(options.log.reader) + verb + " offset " + committed.at("next").dump() + " in " +
-            options.words().partition + " " + committed.at("part").dump() + " of " + log_name_in(options);
-    if (!is_older && committed.contains("previous")) {
-      const Json& previous = committed.at("previous");
-      text += " (was " + (previous.is_null() ? "unset" : previous.dump()) + ", end " +
-              committed.at("end").dump() + ")";
-    }
-    text += "\n";
+  for (const Json& committed : response.at("offsets")) {
+    const Json& previous = committed.at("previous");
+    text += printable(options.log.reader) + verb + " offset " + cell(committed, "offset") + " in partition " +
+            cell(committed, "partition") + " of " + log_name_in(options) + " (was " +
+            (previous.is_null() ? "unset" : previous.dump()) + ", end " + cell(committed, "end") + ")\n";
   }
   if (response.value("type", "") == "share")
     text += "after a reset all jobs from there on are delivered, including the finished ones\n";
@@ -86,15 +56,14 @@ std::string show_reset(const Json& response, const Options& options) {
 
 // A group that waits for a transaction looks stuck. Moving it further only skips messages that it would still get.
 bool is_skip_meant(const Options& options, Json body) {
-  if (options.log.shift.value_or(0) <= 0 && !body.value("next", Json()).is_number()) return true;
+  if (options.log.shift.value_or(0) <= 0 && !body.value("offset", Json()).is_number()) return true;
   body["dry_run"] = true;
-  Options for_people = options;
-  for_people.json = false;
-  const Json preview = Json::parse(send_reset(for_people, body).value_or("{}"));
+  const Json preview = send_reset(options, body).value_or(Json::object());
   GroupOffsets skipped;
-  for (const Json& committed : preview.value("places", Json::array())) {
-    if (committed.at("next") > 0 && committed.value("previous", Json()) < committed.at("next"))
-      skipped[{log_name_in(options), committed.value("part", 0U)}] = committed.at("next").get<Offset>() - 1;
+  for (const Json& committed : preview.value("offsets", Json::array())) {
+    if (committed.at("offset") > 0 && committed.value("previous", Json()) < committed.at("offset"))
+      skipped[{log_name_in(options), committed.value("partition", 0U)}] =
+          committed.at("offset").get<Offset>() - 1;
   }
   const std::string held = transactions_holding(skipped, options);
   if (held.empty()) return true;
@@ -116,21 +85,14 @@ int run_group_reset(const Options& options) {
           " partitions, and each has offsets of its own: --partition N names the one that is meant");
     }
   }
-  Json body = body_of_reset(log);
+  const Json body = body_of_reset(log);
   if (!is_skip_meant(options, body)) return 1;
-  auto response = send_reset(options, body);
-  // Older members call a group a reader.
-  if (is_refused_with(response, "there is no group") || is_refused_with(response, "there is no reader")) {
-    if (!is_older_reset(options))
-      return not_done(response.error().what + "\nTo make a new group, use --to with --create");
-    if (!is_meant(options, "There is no group " + printable(log.reader) + ". Create it?")) return 1;
-    body["create"] = true;
-    response = send_reset(options, body);
-    if (response) warn("there was no group " + printable(log.reader) + ", so it was created");
+  const auto reset = send_reset(options, body);
+  if (!reset) {
+    const bool is_missing = reset.error().what.starts_with("there is no group");
+    return not_done(reset.error().what + (is_missing ? "\nTo make a new group, use --to with --create" : ""));
   }
-  if (!response) return not_done(response.error().what);
-  const Json reset = Json::parse(*response);
-  return print(options.json ? reset.dump(-1, ' ', true) + "\n" : show_reset(reset, options));
+  return print(options.json ? reset->dump(-1, ' ', true) + "\n" : show_reset(*reset, options));
 }
 
 }  // namespace bellwether::ctl

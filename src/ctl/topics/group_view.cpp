@@ -40,7 +40,7 @@ std::string transactions_holding(const GroupOffsets& offsets, const Options& opt
 
 std::string transactions_holding_topic(const std::vector<std::string>& members, const Options& options) {
   // The topic `messages` takes no transactions.
-  if (options.has_older_name || options.log.name.empty()) return {};
+  if (options.log.name.empty()) return {};
   const std::string target =
       "/v1/transactions?limit=1000&topic=" + options.log.name + (options.local ? "&local" : "");
   const auto response =

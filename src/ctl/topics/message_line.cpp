@@ -20,7 +20,7 @@ void add_message_line(std::string& text, const Options& options, const Stamp& st
   if (options.json) {
     const std::size_t begin = text.size();
     if (options.log.is_by_name()) {
-      MessageLines().add_of_part(text, stamp, message, options.words());
+      MessageLines().add_of_part(text, stamp, message);
     } else {
       MessageLines().add(text, stamp, message);
     }

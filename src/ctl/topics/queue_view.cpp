@@ -6,7 +6,6 @@
 #include "ctl/cluster/reachable_members.hpp"
 #include "ctl/table.hpp"
 #include "ctl/topics/topic_commands.hpp"
-#include "protocol/group_configs.hpp"
 
 namespace bellwether::ctl {
 namespace {
@@ -20,8 +19,7 @@ bool lacks_running_jobs(const Json& group) {
 }
 
 bool needs_leaders_view(const Json& response) {
-  const auto list =
-      response.find(response.contains(older_words.groups) ? older_words.groups : standard_words.groups);
+  const auto list = response.find("groups");
   if (list == response.end()) return lacks_running_jobs(response);
   return std::any_of(list->begin(), list->end(), lacks_running_jobs);
 }
@@ -60,12 +58,12 @@ struct OptionalColumns {
   }
 };
 
-std::string lost_jobs_of(const Json& group, const FieldNames& fields) {
+std::string lost_jobs_of(const Json& group) {
   std::string text;
-  for (const Json& topic : group.at(fields.topics)) {
+  for (const Json& topic : group.at("topics")) {
     if (topic.at("jobs").at("lost") != 0)
       text += cell(group, "name") + " has lost " + cell(topic.at("jobs"), "lost") + " of the jobs of " +
-              cell(topic, fields.topic) + ", which were deleted unfinished\n";
+              cell(topic, "topic") + ", which were deleted unfinished\n";
   }
   return text;
 }
@@ -97,11 +95,11 @@ std::string share_groups_table(const Json& groups) {
   std::string notes;
   for (const Json& group : groups) {
     if (!is_share_group(group)) continue;
-    notes += lost_jobs_of(group, older_words);
+    notes += lost_jobs_of(group);
     const std::string name = cell(group, "name"), workers = cell(group, "members");
-    if (group.at("logs").empty()) rows.push_back(more.cells(with_jobs({name, workers, "-"}, group), group));
-    for (const Json& topic : group.at("logs"))
-      rows.push_back(more.cells(with_jobs({name, workers, cell(topic, "log")}, topic), group));
+    if (group.at("topics").empty()) rows.push_back(more.cells(with_jobs({name, workers, "-"}, group), group));
+    for (const Json& topic : group.at("topics"))
+      rows.push_back(more.cells(with_jobs({name, workers, cell(topic, "topic")}, topic), group));
   }
   if (std::any_of(groups.begin(), groups.end(), lacks_running_jobs)) notes += unknown_locks_note;
   return rows.size() == 1 ? "" : as_table(rows) + notes;
@@ -123,13 +121,12 @@ std::string share_group_tables(const Json& group) {
   return as_table({more.titles(
                        {"share group", "workers", "waiting", "running", "failed", "dead letters", "skipped"}),
                    more.cells(summary, group)}) +
-         "\n" + configs_table(group) + as_table(rows) + lost_jobs_of(group, standard_words) +
+         "\n" + configs_table(group) + as_table(rows) + lost_jobs_of(group) +
          (lacks_running_jobs(group) ? unknown_locks_note : "");
 }
 
 std::string unfinished_jobs_table(const Json& group) {
-  if (!group.contains("unfinished")) return "\nthe leader runs an older release, which cannot list jobs\n";
-  if (group.at("unfinished").is_null())
+  if (group.value("unfinished", Json()).is_null())
     return "\nonly the leader lists jobs, and only for a token that may read all topics of the group\n";
   std::vector<TableRow> rows = {{"topic", "partition", "offset", "state", "attempt", "age"}};
   for (const Json& job : group.at("unfinished")) {
@@ -137,16 +134,6 @@ std::string unfinished_jobs_table(const Json& group) {
                     cell(job, "attempt"), duration_cell(job, "age_ms")});
   }
   return "\n" + (rows.size() == 1 ? "no job is running or waiting for a retry\n" : as_table(rows));
-}
-
-Error explain_config_error(Error error) {
-  for (const ConfigDefinition& definition : group_config_definitions()) {
-    if (error.what.starts_with("there is no group config " + std::string(definition.name) + ";")) {
-      error.what = "a member runs an older release without the group config " + std::string(definition.name) +
-                   ": upgrade every member first";
-    }
-  }
-  return error;
 }
 
 }  // namespace bellwether::ctl

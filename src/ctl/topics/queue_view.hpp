@@ -14,14 +14,12 @@ bool is_share_group(const nlohmann::json& group);
 // group is replaced by the leader's, if the leader can be reached.
 Result<nlohmann::json> ask_about_groups(const Options& options, const std::string& path);
 
-// Takes the groups of /v1/readers, and returns an empty text if none is a share group.
+// Takes the groups of /v1/groups, and returns an empty text if none is a share group.
 std::string share_groups_table(const nlohmann::json& groups);
 // Takes the response of /v1/groups/NAME.
 std::string share_group_tables(const nlohmann::json& group);
 
 // Returns the table of the list `unfinished`, or says why there is none.
 std::string unfinished_jobs_table(const nlohmann::json& group);
-// Adds the advice to upgrade if a member has refused a group config that this program knows.
-Error explain_config_error(Error error);
 
 }  // namespace bellwether::ctl

@@ -40,8 +40,7 @@ std::string cell(const Json& object, const char* name) {
   return value.is_string() ? printable(value.get<std::string>()) : value.dump();
 }
 
-int print_answer(const Options& options, client::HttpCall call, const FormatResponse& show) {
-  if (options.json) call.target = path_in(options.words(), call.target);
+int print_answer(const Options& options, const client::HttpCall& call, const FormatResponse& show) {
   const auto answer = ask_for_json(options, call);
   if (!answer) return not_done(answer.error().what);
   return print(options.json ? answer->dump(-1, ' ', true) + "\n" : show(*answer, options));
@@ -55,7 +54,7 @@ int remove_if_meant(const Options& options, const std::string& path, const std::
     if (!is_meant(options, "Remove " + what + " with " + loss(*found) + "?")) return 1;
   }
   client::HttpTerms terms = terms_about_logs();
-  if (path.starts_with("/v1/readers/")) terms.held = http_workers_wait;
+  if (path.starts_with("/v1/groups/")) terms.held = http_workers_wait;
   const auto answer = ask_http(options.members, options.timeout, {.method = "DELETE", .target = path}, terms)
                           .and_then(json_about_logs);
   if (!answer) return not_done(answer.error().what);
@@ -93,22 +92,22 @@ std::string size_cell(const Json& topic, const char* name) {
   return bytes ? size_in_words(*bytes) : "-";
 }
 
-// Scripts that use the older names get the columns that they know.
-TableRow topic_heading(const Options& options) {
-  const FieldNames& words = options.words();
-  TableRow row = {words.topic, words.partitions, "messages", options.has_older_name ? "bytes" : "payload",
-                  "oldest",    words.retention};
-  if (!options.has_older_name) row.insert(row.end(), {"max per partition", "cleanup", "size", "on disk"});
-  return row;
+TableRow topic_heading() {
+  return {"topic",     "partitions",        "messages", "payload", "oldest",
+          "retention", "max per partition", "cleanup",  "size",    "on disk"};
 }
 
-TableRow row_of_topic(const Json& topic, const Options& options) {
-  TableRow row = {cell(topic, "name"),       cell(topic, "parts"),  cell(topic, "messages"),
-                  size_cell(topic, "bytes"), cell(topic, "oldest"), duration_cell(topic, "retain_ms")};
-  if (!options.has_older_name)
-    row.insert(row.end(), {size_cell(topic, "retention_bytes"), printable(topic.value("cleanup", "delete")),
-                           size_cell(topic, "live_bytes"), size_cell(topic, "disk_bytes")});
-  return row;
+TableRow row_of_topic(const Json& topic) {
+  return {cell(topic, "name"),
+          cell(topic, "partitions"),
+          cell(topic, "messages"),
+          size_cell(topic, "bytes"),
+          cell(topic, "oldest"),
+          duration_cell(topic, "retention_ms"),
+          size_cell(topic, "retention_bytes"),
+          cell(topic, "cleanup"),
+          size_cell(topic, "live_bytes"),
+          size_cell(topic, "disk_bytes")};
 }
 
 std::string compaction_table(const Json& topic) {
@@ -125,10 +124,11 @@ Offset first_younger(const Options& options, const std::string& path, const Json
   const auto now_ms = static_cast<std::uint64_t>(std::chrono::system_clock::now().time_since_epoch() /
                                                  std::chrono::milliseconds(1));
   if (age_ms >= now_ms) return 0;
-  const auto found = ask_http(options.members, options.timeout,
-                              {.target = path + "/messages?limit=1&part=" + cell(partition, "part") +
-                                         "&since=" + rfc3339(now_ms - age_ms)})
-                         .and_then(json_about_logs);
+  const auto found =
+      ask_http(options.members, options.timeout,
+               {.target = path + "/messages?limit=1&partition=" + cell(partition, "partition") +
+                          "&since=" + rfc3339(now_ms - age_ms)})
+          .and_then(json_about_logs);
   const Json message = Json::parse(found.value_or(""), nullptr, false);
   return (message.contains("offset") ? message.at("offset") : partition.at("next")).get<Offset>();
 }
@@ -158,8 +158,8 @@ RetentionLoss messages_lost_by(const Options& options, const std::string& path, 
     const auto next = partition.at("next").get<Offset>();
     const std::uint64_t held = partition.value("messages", next - first);
     std::uint64_t kept = held;
-    if (const auto age_ms = limit(changed, "retain_ms");
-        age_ms < limit(stored, "retain_ms") && first < next) {
+    if (const auto age_ms = limit(changed, "retention_ms");
+        age_ms < limit(stored, "retention_ms") && first < next) {
       const Offset cut = std::clamp(first_younger(options, path, partition, age_ms), first, next);
       // The count is taken on the side of the cut where no restore has skipped offsets.
       kept = next - cut <= held ? next - cut : held - std::min(held, cut - first);
@@ -199,9 +199,9 @@ std::string groups_of(const Json& topic, const Json& groups) {
   std::string text;
   std::size_t count = 0;
   for (const Json& group : groups) {
-    for (const Json& read : group.at("logs")) {
-      if (read.at("log") != topic.at("name") || ++count > named_max) continue;
-      add_to_list(text, cell(group, "name") + " " + cell(read, "behind"));
+    for (const Json& read : group.at("topics")) {
+      if (read.at("topic") != topic.at("name") || ++count > named_max) continue;
+      add_to_list(text, cell(group, "name") + " " + cell(read, "lag"));
     }
   }
   if (count > named_max) text += " and " + std::to_string(count - named_max) + " more";
@@ -210,34 +210,33 @@ std::string groups_of(const Json& topic, const Json& groups) {
 
 std::string show_topics(const Json& answer, const Options& options) {
   // A token that may only append sees the topics, and no groups.
-  const auto found = ask_for_json(options, {.target = "/v1/readers"});
-  if (!found)
-    std::fprintf(stderr, "bellwetherctl: %s are not shown: %s\n", options.words().groups,
-                 found.error().what.c_str());
-  const Json groups = found ? found->at("readers") : Json::array();
-  std::vector<TableRow> rows = {topic_heading(options)};
-  rows.back().emplace_back(options.has_older_name ? "readers behind" : "group lag");
-  for (const Json& topic : answer.at("logs")) {
-    rows.push_back(row_of_topic(topic, options));
+  const auto found = ask_for_json(options, {.target = "/v1/groups"});
+  if (!found) warn("groups are not shown: " + found.error().what);
+  const Json groups = found ? found->at("groups") : Json::array();
+  std::vector<TableRow> rows = {topic_heading()};
+  rows.back().emplace_back("group lag");
+  for (const Json& topic : answer.at("topics")) {
+    rows.push_back(row_of_topic(topic));
     rows.back().push_back(groups_of(topic, groups));
   }
   return as_table(rows);
 }
 
 std::string show_topic(const Json& topic, const Options& options) {
-  std::vector<TableRow> partitions = {{options.words().partition, "first", "next"}};
+  std::vector<TableRow> partitions = {{"partition", "first", "next"}};
   for (const Json& partition : topic.at("offsets"))
-    partitions.push_back({cell(partition, "part"), cell(partition, "first"), cell(partition, "next")});
+    partitions.push_back({cell(partition, "partition"), cell(partition, "first"), cell(partition, "next")});
   const std::string held_back = transactions_holding_topic(options.members, options);
-  return as_table({topic_heading(options), row_of_topic(topic, options)}) + "\n" + compaction_table(topic) +
+  return as_table({topic_heading(), row_of_topic(topic)}) + "\n" + compaction_table(topic) +
          (options.log.configs.empty() ? "" : configs_table(topic)) + as_table(partitions) +
          (held_back.empty() ? "" : "\n" + held_back) + problems_of("topic", log_name_in(options), options);
 }
 
 Json change_in(const LogOptions& asked) {
   Json change = Json::object();
-  if (asked.parts) change["parts"] = *asked.parts;
-  if (asked.retain) change["retain_ms"] = asked.retain->count() == 0 ? Json() : Json(asked.retain->count());
+  if (asked.parts) change["partitions"] = *asked.parts;
+  if (asked.retain)
+    change["retention_ms"] = asked.retain->count() == 0 ? Json() : Json(asked.retain->count());
   if (asked.retain_bytes)
     change["retention_bytes"] = *asked.retain_bytes == 0 ? Json() : Json(*asked.retain_bytes);
   if (!asked.cleanup.empty()) change["cleanup"] = asked.cleanup;
@@ -254,7 +253,7 @@ Json with_fields_of_configs(Json change, const LogOptions& asked) {
   for (const auto& [name, value] : asked.configs) {
     const std::int64_t amount = parse_config_integer(value).value_or(-1);
     const Json limit = amount < 0 ? Json() : Json(amount);
-    if (name == "retention.ms") change.emplace("retain_ms", limit);
+    if (name == "retention.ms") change.emplace("retention_ms", limit);
     if (name == "retention.bytes") change.emplace("retention_bytes", limit);
     if (name == "delete.retention.ms") change.emplace("keep_tombstones_ms", limit);
     if (name == "min.compaction.lag.ms") change.emplace("compact_after_ms", limit);
@@ -272,7 +271,7 @@ Json with_fields_of_configs(Json change, const LogOptions& asked) {
 void warn_of_unused_settings(const Json& change, const std::string& cleanup_before) {
   const std::string cleanup = change.value("cleanup", cleanup_before);
   const auto sets = [&change](const char* field) { return number_at(change, field).has_value(); };
-  if (cleanup == "compact" && (sets("retain_ms") || sets("retention_bytes")))
+  if (cleanup == "compact" && (sets("retention_ms") || sets("retention_bytes")))
     warn(
         "the retention has no effect, because the topic is only compacted; --cleanup compact,delete applies "
         "both");
@@ -309,17 +308,16 @@ void tell_disk_use(const Options& options) {
 }  // namespace
 
 int run_logs(const Options& options) {
-  const int status = print_answer(options, {.target = "/v1/logs"}, show_topics);
-  if (status == 0 && !options.json && !options.has_older_name) tell_disk_use(options);
+  const int status = print_answer(options, {.target = "/v1/topics"}, show_topics);
+  if (status == 0 && !options.json) tell_disk_use(options);
   return status;
 }
 
 int run_log(const Options& options) {
   const LogOptions& asked = options.log;
-  const std::string path = "/v1/logs/" + log_name_in(options);
+  const std::string path = "/v1/topics/" + log_name_in(options);
   if (asked.removes) {
-    return remove_if_meant(options, path,
-                           std::string("the ") + options.words().topic + " " + log_name_in(options),
+    return remove_if_meant(options, path, "the topic " + log_name_in(options),
                            [](const Json& found) { return "its " + cell(found, "messages") + " messages"; });
   }
   if (asked.empties) return empty_topic(options);
@@ -333,8 +331,7 @@ int run_log(const Options& options) {
   // A mistyped name creates a topic. The note goes to stderr, because scripts read the table.
   const int status =
       print_answer(options, {"PUT", path, change.dump()}, [&](const Json& topic, const Options&) {
-        if (!options.has_older_name)
-          warn((is_new ? "created the topic " : "changed the topic ") + log_name_in(options));
+        warn((is_new ? "created the topic " : "changed the topic ") + log_name_in(options));
         return show_topic(topic, options);
       });
   if (status == 0 && (before || is_new))

@@ -34,8 +34,13 @@ bool read_bounded_line(std::istream& in, std::string& text) {
   return true;
 }
 
-Result<void> read_message_line(const InputJson& line, std::int64_t now_ms, const VisitLine& visit,
-                               TopicFile& file) {
+Result<void> read_message_line(InputJson line, std::int64_t now_ms, const VisitLine& visit, TopicFile& file) {
+  // Files that were saved from `tail --json` before 0.4.0 may call the partition "part".
+  if (const auto part = line.find("part"); part != line.end()) {
+    InputJson partition = *part;
+    line.erase(part);
+    line.emplace("partition", std::move(partition));
+  }
   json_input::MessageLine parsed;
   if (auto read = parsed.read(line, now_ms); !read) return read;
   if (const auto partition = parsed.partition())
@@ -59,7 +64,6 @@ Result<void> read_configs_of(const InputJson& line, TopicFile& file) {
   return {};
 }
 
-// Members of an older release know only the older names of these settings.
 Result<void> read_settings_line(const InputJson& line, InputJson& settings, TopicFile& file) {
   return json_input::check_fields(
              line, {"topic", "partitions", "retention_ms", "retention_bytes", "cleanup", "keep_tombstones_ms",
@@ -73,7 +77,7 @@ Result<void> read_settings_line(const InputJson& line, InputJson& settings, Topi
           if (name == "retention_bytes" && value == 0) {
             file.configs += config_edit("retention.bytes", "0");
           } else if (name != "topic" && name != "partitions" && name != "configs") {
-            settings[name == "retention_ms" ? "retain_ms" : name] = value;
+            settings[name] = value;
           }
         }
       });
@@ -95,17 +99,16 @@ bool is_placeholder(const TopicMessage& message) {
 
 std::string settings_line(const std::string& topic) {
   InputJson found = InputJson::parse(topic);
-  InputJson line = {{"topic", found.at("name")}, {"partitions", found.at("parts")}};
-  // A config stands in the line only once, so that a person can edit it. An older member names no configs.
-  InputJson configs = found.value("configs", InputJson::object());
+  InputJson line = {{"topic", found.at("name")}, {"partitions", found.at("partitions")}};
+  // A config stands in the line only once, so that a person can edit it.
+  InputJson configs = found.at("configs");
   const auto add = [&](const char* field, const char* config) {
-    if (configs.erase(config) > 0 || !found.contains("configs")) line[field] = found[field];
+    if (configs.erase(config) > 0) line[field] = found[field];
   };
-  found["retention_ms"] = InputJson(found["retain_ms"]);
   if (!found["retention_ms"].is_null() && configs.value("retention.ms", "") != "0")
     add("retention_ms", "retention.ms");
   if (!found["retention_bytes"].is_null()) add("retention_bytes", "retention.bytes");
-  if (found.value("cleanup", "delete") != "delete") {
+  if (found.at("cleanup") != "delete") {
     add("cleanup", "cleanup.policy");
     add("keep_tombstones_ms", "delete.retention.ms");
     add("compact_after_ms", "min.compaction.lag.ms");
@@ -118,8 +121,8 @@ std::string settings_line(const std::string& topic) {
 void add_exported_line(std::string& text, MessageLines& lines, const Stamp& stamp,
                        const TopicMessage& message, bool in_batch) {
   if (!in_batch || message.own_time_ms.value_or(year_2200_ms) < year_2200_ms)
-    return lines.add_of_part(text, stamp, message, standard_words);
-  lines.add_of_part(text, stamp, {message.value, message.key, message.headers}, standard_words);
+    return lines.add_of_part(text, stamp, message);
+  lines.add_of_part(text, stamp, {message.value, message.key, message.headers});
   text.insert(text.rfind('}'),
               ",\"own_time\":" + (message.own_time_ms ? std::to_string(*message.own_time_ms) : "null"));
 }
@@ -137,10 +140,10 @@ Result<TopicFile> read_topic_file(std::istream& in, std::int64_t now_ms, const V
       continue;
     remove_decoded_fields(text);
     const Result<void> read =
-        json_input::parse_line(text, records::headers_max).and_then([&](const InputJson& line) {
+        json_input::parse_line(text, records::headers_max).and_then([&](InputJson line) {
           note_marks(text, line.contains("partitions"), file);
           return line.contains("partitions") ? read_settings_line(line, settings, file)
-                                             : read_message_line(line, now_ms, visit, file);
+                                             : read_message_line(std::move(line), now_ms, visit, file);
         });
     if (read) continue;
     const bool is_of_line = read.error().code == std::errc::invalid_argument;
@@ -148,7 +151,7 @@ Result<TopicFile> read_topic_file(std::istream& in, std::int64_t now_ms, const V
   }
   if (in.bad()) return failure(std::errc::io_error, "it cannot be read");
   if (const auto partitions = std::max(file.partitions, file.partitions_used); partitions > 0)
-    settings["parts"] = partitions;
+    settings["partitions"] = partitions;
   file.settings = settings.dump();
   return file;
 }

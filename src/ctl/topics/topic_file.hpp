@@ -17,14 +17,14 @@
 namespace bellwether::ctl {
 
 // An export marks its first and last lines with trailing spaces, so that `import` notices a missing end. A field or a line of its own
-// would break the programs that read exports, including the `import` of older releases.
+// would break the programs that read exports.
 constexpr std::string_view export_start_mark = " ";
 constexpr std::string_view export_end_mark = "  ";
 
 // A member sends an explanation in the place of a message that it cannot deliver.
 bool is_placeholder(const TopicMessage& message);
 
-// `topic` is a response to GET /v1/logs/NAME.
+// `topic` is a response to GET /v1/topics/NAME.
 std::string settings_line(const std::string& topic);
 // A message that is not `in_batch` has no timestamp of its own, and consumers see the time of its append.
 void add_exported_line(std::string& text, MessageLines& lines, const Stamp& stamp,

@@ -89,9 +89,9 @@ settings::Reader into_new_offset(std::optional<NewPlace>& to) {
       return failure(
           std::errc::invalid_argument,
           "a position has no sign; to move by a number of messages, use --shift " + std::string(text));
-    if (text == "earliest" || text == "start") {
+    if (text == "earliest") {
       to = NewPlace{Kind::start};
-    } else if (text == "latest" || text == "end") {
+    } else if (text == "latest") {
       to = NewPlace{Kind::end};
     } else if (const auto offset = settings::read_whole_number(text)) {
       to = NewPlace{Kind::offset, *offset};
@@ -126,16 +126,14 @@ settings::Flag log_flag(Options& options, std::string help) {
           .reader = {[&options](std::string_view text) {
             options.log.is_named = true;
             return settings::into_log(options.log.name).take(text);
-          }},
-          .older_name = "--log"};
+          }}};
 }
 
 settings::Flag part_flag(Options& options, std::string help) {
   return {.names = "--partition",
           .value = "N",
           .help = std::move(help),
-          .reader = settings::into_whole_number(options.log.part, 0, limits::log_parts_max - 1),
-          .older_name = "--part"};
+          .reader = settings::into_whole_number(options.log.part, 0, limits::log_parts_max - 1)};
 }
 
 settings::Flag group_config_flag(Options& options) {
@@ -168,14 +166,12 @@ settings::Command define_log(Options& options) {
   log.flags.push_back({.names = "--partitions",
                        .value = "N",
                        .help = "create the topic with N partitions, or increase their number to N",
-                       .reader = settings::into_whole_number(options.log.parts, 1, limits::log_parts_max),
-                       .older_name = "--parts"});
+                       .reader = settings::into_whole_number(options.log.parts, 1, limits::log_parts_max)});
   log.flags.push_back(
       {.names = "--retention",
        .value = "DURATION",
        .help = "expire messages older than this, such as 7d; with none, only the nodes' retention applies",
-       .reader = into_retention(options.log.retain),
-       .older_name = "--retain"});
+       .reader = into_retention(options.log.retain)});
   add_policy_flags(log, options.log);
   log.flags.push_back({.names = "--remove",
                        .help = "remove the topic, its messages and all committed offsets in it",

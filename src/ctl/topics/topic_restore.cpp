@@ -73,8 +73,8 @@ class TopicRestore {
 
   Result<TopicFacts> create_topic() {
     const state::Topic& topic = source_.topic();
-    nlohmann::json settings = {{"parts", topic.partitions.size()},
-                               {"retain_ms", options_.no_retention ? 0 : topic.retain_ms}};
+    nlohmann::json settings = {{"partitions", topic.partitions.size()},
+                               {"retention_ms", options_.no_retention ? 0 : topic.retain_ms}};
     std::string others = topic.configs;
     const auto copy = [&](const char* config, const char* field, const nlohmann::json& value) {
       if (find_config(others, config)) settings[field] = value;

@@ -6,19 +6,12 @@
 #include "base/printable.hpp"
 #include "ctl/commands.hpp"
 #include "ctl/confirmation.hpp"
-#include "ctl/http_calls.hpp"
 #include "ctl/progress_line.hpp"
 #include "ctl/table.hpp"
+#include "ctl/topics/topic_commands.hpp"
 
 namespace bellwether::ctl {
 namespace {
-
-Result<std::string> ask_about_transactions(const Options& options, const client::HttpCall& call) {
-  auto json = ask_http(options.members, options.timeout, call, terms_about_logs()).and_then(json_about_logs);
-  if (!json && json.error().code == std::errc::not_supported)
-    json.error().what = "the member runs an older release without transactions: upgrade it first";
-  return json;
-}
 
 std::string partitions_in_words(const nlohmann::json& partitions) {
   constexpr std::size_t shown_max = 4;
@@ -33,12 +26,11 @@ std::string partitions_in_words(const nlohmann::json& partitions) {
 }
 
 int print_transactions(const Options& options) {
-  const auto text = ask_about_transactions(options, {.target = "/v1/transactions"});
-  if (!text) return not_done(text.error().what);
-  const auto response = nlohmann::json::parse(*text);
-  if (options.json) return print(response.dump(-1, ' ', true) + "\n");
+  const auto response = ask_for_json(options, {.target = "/v1/transactions"});
+  if (!response) return not_done(response.error().what);
+  if (options.json) return print(response->dump(-1, ' ', true) + "\n");
   std::vector<TableRow> rows = {{"id", "age", "timeout", "partitions"}};
-  for (const nlohmann::json& open : response.at("transactions")) {
+  for (const nlohmann::json& open : response->at("transactions")) {
     const std::string id = printable(open.value("id", ""));
     rows.push_back({id.empty() ? "(hidden)" : id, duration_in_words(open.at("age_ms").get<std::uint64_t>()),
                     duration_in_words(open.at("timeout_ms").get<std::uint64_t>()),
@@ -56,7 +48,7 @@ int run_transactions(const Options& options) {
   std::string path = "/v1/transactions/";
   for (const char letter : client::percent_encoded(options.log.transactional_id))
     path += letter == '/' ? "%2F" : std::string(1, letter);
-  const auto done = ask_about_transactions(options, {.method = "DELETE", .target = path});
+  const auto done = ask_for_json(options, {.method = "DELETE", .target = path});
   return done ? print_done(options, what + " is aborted") : not_done(done.error().what);
 }
 

@@ -214,7 +214,7 @@ void define_access(std::vector<settings::Flag>& flags, Raw& raw) {
                    .usual = "messages",
                    .help = "the topic for syslog messages that this node receives",
                    .reader = settings::into_log(raw.options.syslog_log),
-                   .older_name = "--syslog-log"});
+                   .stored_name = "--syslog-log"});
   flags.push_back({.names = "--syslog-udp",
                    .help = "also store syslog that arrives by UDP; with --secret, only from --syslog-from",
                    .reader = settings::into_switch(raw.options.syslog_udp)});
@@ -245,7 +245,7 @@ void define_membership(std::vector<settings::Flag>& flags, Raw& raw) {
   flags.push_back({.names = "--no-new-topics",
                    .help = "do not create topics automatically; set it on every member",
                    .reader = settings::into_switch(raw.options.no_new_logs),
-                   .older_name = "--no-new-logs"});
+                   .stored_name = "--no-new-logs"});
   flags.push_back(
       {.names = "--default-partitions",
        .value = "N",

@@ -480,15 +480,15 @@ TEST_F(Appending, MessagesWithAKeyGoToTheLogInRecordBatchesThatFit) {
   EXPECT_EQ(acknowledged, 150U);
 }
 
-TEST_F(Appending, ALeaderThatKnowsNoNamedLogsIsCalledOlder) {
+TEST_F(Appending, AFeatureThatNeedsAnUpgradeIsRefusedInTheLeadersWords) {
   options.log = "orders";
   cluster.member(0).instead_of_storing = [](const AppendRequest&) {
-    return error_answer(ErrorCode::unknown_type);
+    return error_answer(ErrorCode::version, "finish the upgrade first");
   };
   append_all(1);
   ASSERT_TRUE(run_to_the_end());
   ASSERT_TRUE(failure.has_value());
-  EXPECT_THAT(failure->what, testing::HasSubstr("has an older release"));
+  EXPECT_THAT(failure->what, testing::HasSubstr("finish the upgrade first"));
 }
 
 // A leader may refuse the repetition of a group that it has, and take the next one. That one once counted as certainly not stored.

@@ -202,11 +202,6 @@ Offset FakeMember::offset_of(const ReadFrom& from) const {
 
 asio::awaitable<void> FakeMember::tail(std::shared_ptr<Peer> peer, TailRequest request) {
   const bool is_offset = request.from.kind == ReadFrom::Kind::offset;
-  if (is_old && !is_offset) {
-    Packet refusal = error_answer(ErrorCode::bad_packet, "the field \"from\" is not a whole number from 0");
-    co_await write(peer, std::move(refusal), std::string());
-    co_return;
-  }
   Offset next = offset_of(request.from);
   const Offset end = request.limit ? next + *request.limit : Offset{SIZE_MAX};
   if (!is_offset && request.follow) {

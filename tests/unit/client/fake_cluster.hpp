@@ -87,7 +87,6 @@ class FakeMember : public std::enable_shared_from_this<FakeMember> {
   std::optional<int> appends_until_death;  // so many are stored and not answered, then it dies
   std::optional<LeaderInfo> believes_in;   // whom it names as the leader, whatever is true
   std::size_t write_bytes_max = SIZE_MAX;  // answers go out in pieces of that size
-  bool is_old = false;                     // knows no place to read from but an offset
   bool is_silent = false;                  // takes requests and says nothing
 
   int connections_accepted = 0;

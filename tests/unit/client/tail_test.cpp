@@ -104,17 +104,6 @@ TEST_F(Tailing, AFollowerFromTheEndOnMissesNothingWhenItsMemberDies) {
   ASSERT_TRUE(run_to_the_end());
 }
 
-TEST_F(Tailing, AnOlderMemberIsNamedThatKnowsNoSuchPlace) {
-  cluster.member(0).is_old = true;
-  TailOptions options;
-  options.from = {.kind = ReadFrom::Kind::last, .value = 3};
-  start(options);
-  ASSERT_TRUE(run_to_the_end());
-  ASSERT_FALSE(end->has_value());
-  EXPECT_TRUE(read.empty());
-  EXPECT_NE(end->error().what.find(cluster.member(0).address() + " has an older release"), std::string::npos);
-}
-
 TEST_F(Tailing, AnswersCutIntoSingleBytesAreReadTheSame) {
   cluster.member(0).write_bytes_max = 1;
   TailOptions options;
@@ -206,14 +195,14 @@ TEST_F(Tailing, ItsPatienceEndsIfMembersTellOnlyWhereTheyWouldBegin) {
   EXPECT_EQ(end->error().code, std::errc::timed_out);
 }
 
-TEST_F(Tailing, AMemberThatKnowsNoNamedLogsIsCalledOlder) {
+TEST_F(Tailing, AFeatureThatNeedsAnUpgradeIsRefusedInTheMembersWords) {
   cluster.member(0).answers_to_read = [](const ReadRequest&) -> std::vector<Packet> {
-    return {error_answer(ErrorCode::unknown_type)};
+    return {error_answer(ErrorCode::version, "finish the upgrade first")};
   };
   start(of_orders());
   ASSERT_TRUE(run_to_the_end());
   ASSERT_FALSE(end->has_value());
-  EXPECT_THAT(end->error().what, testing::HasSubstr("has an older release"));
+  EXPECT_THAT(end->error().what, testing::HasSubstr("finish the upgrade first"));
 }
 
 }  // namespace

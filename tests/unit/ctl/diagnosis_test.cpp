@@ -86,13 +86,5 @@ TEST_F(Diagnose, DoesNotAdviseRemovingMembersOnTheWordOfOneThatIsCutOff) {
   EXPECT_EQ(shown(), "no-leader");
 }
 
-TEST_F(Diagnose, AppliesSilencesForAnOlderMember) {
-  all[2].list =
-      std::string(R"({"problems":[{"kind":"stalled-group","severity":"warning","summary":"","group":"g"}]})");
-  EXPECT_EQ(shown("subject"), "g");
-  lists(1, "stalled-group", "g", "", "silences");
-  EXPECT_EQ(shown(), "");
-}
-
 }  // namespace
 }  // namespace bellwether::ctl::diagnosis_test

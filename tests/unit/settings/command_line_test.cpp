@@ -238,6 +238,27 @@ TEST_F(CommandLine, TakesTwoValuesUnlessAFlagComesBetween) {
   EXPECT_THAT(mistake({"tail", "--dump", "1"}), HasSubstr("--dump needs a value: FROM TO"));
 }
 
+TEST_F(CommandLine, RefusesARemovedNameAndSuggestsItsSuccessorBeforeACloserName) {
+  program_.commands.push_back({.name = "locks", .what = "list locks"});
+  program_.commands.push_back({.name = "topics", .what = "list topics"});
+  for (const char* name : {"--log-file", "--topic"})
+    program_.commands[3].flags.push_back(
+        {.names = name, .value = "NAME", .help = "a name", .reader = into_text(from_)});
+  EXPECT_THAT(mistake({"logs"}), HasSubstr("there is no command 'logs' (did you mean topics?)"));
+  for (const Words& typed : {Words{"append", "--log", "a"}, Words{"append", "-LOG=a"},
+                             Words{"append", "—log=a"}, Words{"--log", "status", "append"}})
+    EXPECT_THAT(mistake(typed), HasSubstr("(did you mean --topic?)")) << typed[1];
+  EXPECT_FALSE(run({"append", "log"}).exit);
+  EXPECT_EQ(message_, "log");
+}
+
+TEST_F(CommandLine, TakesAnArgumentAsAFlagOnlyByItsSecondName) {
+  program_.commands[2].flags[1].as_flag = "--member";
+  EXPECT_FALSE(run({"remove", "--member", "7"}).exit);
+  EXPECT_EQ(id_, 7U);
+  EXPECT_THAT(mistake({"remove", "--id", "7"}), HasSubstr("unknown flag --id"));
+}
+
 TEST_F(CommandLine, PassesArgumentsOn) {
   EXPECT_THAT(run({"bench", "--rate", "-5", "--help"}).passed_on, ElementsAre("--rate", "-5", "--help"));
 }

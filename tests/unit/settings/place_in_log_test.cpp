@@ -31,8 +31,8 @@ TEST_F(PlaceInLog, IsAnOffsetTheLastOnesOrTheEnd) {
   EXPECT_EQ(read_from("017"), (ReadFrom{Kind::offset, 17}));
   EXPECT_EQ(read_from("-10"), (ReadFrom{Kind::last, 10}));
   EXPECT_EQ(read_from("-0"), (ReadFrom{Kind::end, 0}));
-  EXPECT_EQ(read_from("End"), (ReadFrom{Kind::end, 0}));
-  for (const char* typed : {"", "-", "ten", "10m", "--5"})
+  EXPECT_EQ(read_from("Latest"), (ReadFrom{Kind::end, 0}));
+  for (const char* typed : {"", "-", "ten", "10m", "--5", "start", "end"})
     EXPECT_THAT(read_from(typed).error().what,
                 HasSubstr("write an offset, -10 for the last ten messages, earliest or latest"))
         << typed;
