@@ -6,10 +6,9 @@ import struct
 
 from case import OLD_PROGRAMS, ClusterTest, programs, with_older_release
 from harness.cluster import Node
-from harness.curl import curl
 from harness.waiting import until
+from release_test import ReleaseData, consume, with_kcat
 from small_kafka import LIST_OFFSETS, PRODUCE, Connection, batch, with_gzip
-from upgrade_test import RELEASES_TO_GO_BACK_TO
 
 MIB = 1 << 20
 GREATEST = -3
@@ -43,7 +42,7 @@ class Searches(ClusterTest):
         self.ctl("topic", "junk", "--partitions", "1")
 
     def ctl(self, *words: str) -> None:
-        # Only the node is built of an older release.
+        # tools/test builds only the node of the previous release.
         running, self.cluster.programs = self.cluster.programs, programs()
         done = self.cluster.ctl(*words)
         self.cluster.programs = running
@@ -132,22 +131,30 @@ class SearchByTimestamp(Searches):
             self.assertLess(bytes_read_by(node) - before, count * len(value) / 2, time_ms)
 
 
+class SearchInOlderFiles(ReleaseData, Searches):
+    @with_kcat
+    def test_passes_over_files_without_timestamps_before_and_after_a_purge(self) -> None:
+        """bbc308c1 is the last release whose packed files have no timestamps."""
+        leader = self.start_on(self.unpack("bbc308c1")["ports"], "--quiet")
+        for topic, times in self.times.items():
+            records = [line.split() for line in consume(leader, topic, "%p %T")]
+            times += [int(time_ms) for partition, time_ms in records if partition == b"0"]
+        self.ctl("topic", "junk", "--partitions", "1")
+        self.fill(leader, 3)
+        self.check_searches(leader)
+        self.pack(leader)
+        self.check_searches(self.cluster.wait_until_serving())
+
+
 @with_older_release
 class UpgradedSearch(Searches):
     def test_finds_the_same_records_in_the_files_of_either_release(self) -> None:
-        assert OLD_PROGRAMS is not None
-        can_go_back = not RELEASES_TO_GO_BACK_TO.isdisjoint(OLD_PROGRAMS.parts)
         newer, self.cluster.programs = self.cluster.programs, OLD_PROGRAMS
         node = self.cluster.add_node("--quiet")
-        # The first releases have no topics, so they only begin the log.
-        if curl(node, "/v1/logs").status != 200:
-            self.cluster.programs = newer
-            self.restart(node)
         self.create_topics()
-        for other in (newer, OLD_PROGRAMS) if can_go_back else (newer,):
+        for other in (newer, OLD_PROGRAMS):
             self.fill(node, 5)
-            if can_go_back:
-                self.pack(node)
+            self.pack(node)
             self.fill(node, 25)
             self.cluster.programs = other
             self.restart(node)

@@ -12,8 +12,10 @@ from unittest import mock
 
 import s3_server
 from agent_case import AgentTest, local_services, services_in_catalog
+from archive_test import MIB, oldest_segment
 from case import ClusterTest
 from closed import ctl
+from full_disk_test import SmallDisk
 from harness import packets
 from harness.agent import get, passing_hosts
 from harness.curl import curl
@@ -21,7 +23,8 @@ from harness.waiting import until
 from http_worker import HttpWorker
 from issuer import Issuer
 from logins_revocation_test import refusal
-from small_kafka import Connection
+from registry_calls import Registry, framed, record, schema_request, zigzag
+from small_kafka import LIST_OFFSETS, Connection
 from small_kafka_groups import CONSUMER_DESCRIBE
 from small_kafka_share import COPIES, DEAD_LETTERS, EARLIEST, Worker, error_in, group_configs, share_offsets
 
@@ -31,6 +34,23 @@ with_kcat = unittest.skipUnless(shutil.which("kcat"), "kcat is not installed")
 
 def expected_of(release):
     return json.loads((RELEASES / release / "expected.json").read_text())
+
+
+def offsets_in(listed, *fields):
+    """Returns these fields of each committed offset. The files of the earlier releases have other names for them."""
+    current = {"part": "partition", "next": "offset", "behind": "lag"}
+    renamed = [{current.get(name, name): value for name, value in one.items()} for one in listed]
+    return [[one[field] for field in fields] for one in renamed]
+
+
+def committed_offsets(node, group):
+    [topic] = curl(node, f"/v1/groups/{group}").json()["topics"]
+    return topic["offsets"]
+
+
+def consume(node, topic, fields):
+    line = ["kcat", "-b", node.address, "-t", topic, "-C", "-e", "-Z", "-f", fields + "\n"]
+    return subprocess.run(line, capture_output=True, check=True, timeout=60).stdout.splitlines()
 
 
 class SparseTarFile(tarfile.TarFile):
@@ -87,7 +107,24 @@ class Release(ReleaseData, ClusterTest):
     def test_of_39ea785_opens_whole_and_remembers_its_producers(self):
         expected = self.unpack("39ea785")
         leader = self.start_on(expected["ports"])
-        self.check_appends(leader, self.check_messages(leader, expected))
+        end = self.check_messages(leader, expected)
+        self.check_idempotency_keys(leader, end)
+        self.check_appends(leader, end)
+
+    def check_packing(self, release):
+        """The release had no archive, so today's cleaner is the first to pack its segments."""
+        expected = self.unpack(release)
+        self.start_on(expected["ports"])
+        self.cluster.ctl("append", "--topic", "junk", "dead").check_returncode()
+        self.cluster.ctl("topic", "junk", "--empty").check_returncode()
+        self.cluster.ctl("purge").check_returncode()
+        until(lambda: min(map(oldest_segment, self.cluster.nodes)) > 1, "the release's segment is gone")
+        leader = self.cluster.wait_until_serving()
+        self.check_messages(leader, expected)
+        return leader, expected
+
+    def test_segments_of_39ea785_are_packed(self):
+        self.check_packing("39ea785")
 
     # ---- the second release, which has a store
 
@@ -120,28 +157,44 @@ class Release(ReleaseData, ClusterTest):
         self.check_session_and_lease(leader, expected)
         self.check_appends(leader, end)
 
-    # ---- the third release, which has topics and consumer groups
+    def test_segments_of_0ea03a2_are_packed(self):
+        self.check_store(*self.check_packing("0ea03a2"))
 
-    def consume(self, node, topic, fields):
-        line = ["kcat", "-b", node.address, "-t", topic, "-C", "-e", "-Z", "-f", fields + "\\n"]
-        return subprocess.run(line, capture_output=True, check=True, timeout=60).stdout.splitlines()
+    # ---- the third release, which has topics and consumer groups
 
     def check_topics(self, node, expected):
         for topic, held in expected["topics"].items():
-            lines = sorted(self.consume(node, topic, "%p %o %T %k %h %s"))
+            lines = sorted(consume(node, topic, "%p %o %T %k %h %s"))
             self.assertEqual(held, {"messages": len(lines), "sha256": hashlib.sha256(b"\n".join(lines)).hexdigest()})
+
+    def check_searches(self, node, topic):
+        """A search by timestamp finds the first record that is not older. Early files have no index for that."""
+        records = sorted([*map(int, line.split())] for line in consume(node, topic, "%p %o %T"))
+        with Connection(node.port) as kafka:
+            for partition, _, wanted in records[::len(records) // 10]:
+                first = next(one[1:] for one in records if one[0] == partition and one[2] >= wanted)
+                topics = [{"name": topic, "parts": [{"index": partition, "time": wanted}]}]
+                found = kafka.ask(LIST_OFFSETS, 7, topics=topics)["topics"][0]["parts"][0]
+                self.assertEqual([0, *first], [found["error"], found["offset"], found["time"]], (topic, wanted))
+
+    def check_groups(self, node, expected, *fields):
+        for group, offsets in expected["groups"].items():
+            self.assertEqual(offsets_in(offsets, *fields), offsets_in(committed_offsets(node, group), *fields), group)
 
     def check_topics_and_groups(self, release):
         expected = self.unpack(release)
         leader = self.start_on(expected["ports"])
+        # The owners come first, because their sessions expire. The time of a commit, `committed`, is not stored.
+        if "owner" in expected["groups"]["billing"][0]:
+            self.check_groups(leader, expected, "owner")
         end = self.check_messages(leader, expected)
         self.check_idempotency_keys(leader, end)
         self.check_topics(leader, expected)
+        for topic in ("messages", "orders"):
+            self.check_searches(leader, topic)
         for node in self.cluster.nodes:
             self.check_store(node, expected)
-            for group, offsets in expected["groups"].items():
-                [topic] = curl(node, f"/v1/readers/{group}").json()["logs"]
-                self.assertEqual(offsets, topic["places"])
+            self.check_groups(node, expected, "partition", "offset", "end", "lag")
         self.check_session_and_lease(leader, expected)
         self.check_appends(leader, end)
 
@@ -155,6 +208,9 @@ class Release(ReleaseData, ClusterTest):
         node.id = until(node.leader_id, "the restored node leads")
         self.assertEqual(expected["sha256_of_tail"], hashlib.sha256(self.cluster.ctl("tail").stdout).hexdigest())
         self.check_topics(node, expected)
+        # A restore leaves a gap after the last offset of each partition, which does not count as lag.
+        self.check_groups(node, expected, "partition", "lag")
+        self.check_store(node, expected)
         return node
 
     def check_restore_by_topic(self, expected):
@@ -163,13 +219,15 @@ class Release(ReleaseData, ClusterTest):
             ctl("restore", self.data / "backup", "--topic", topic, "--clusterip", node.address)
         self.assertEqual(expected["sha256_of_tail"], hashlib.sha256(self.cluster.ctl("tail").stdout).hexdigest())
         self.check_topics(node, expected)
-        for group, offsets in expected["groups"].items():
-            [topic] = curl(node, f"/v1/readers/{group}").json()["logs"]
-            self.assertEqual([one["next"] for one in offsets], [one["next"] for one in topic["places"]])
+        self.check_groups(node, expected, "partition", "offset")
 
     @with_kcat
     def test_of_c5dbd229_opens_whole_with_its_topics_and_groups(self):
         self.check_topics_and_groups("c5dbd229")
+
+    @with_kcat
+    def test_segments_of_c5dbd229_are_packed(self):
+        self.check_topics(*self.check_packing("c5dbd229"))
 
     @with_kcat
     def test_backup_of_c5dbd229_is_restored_whole(self):
@@ -203,7 +261,7 @@ class Release(ReleaseData, ClusterTest):
         """The restore of one topic closes the gaps between its offsets, so the whole restore is the reference."""
         for topic in ("payments", "users"):
             ctl("restore", self.data / "backup", "--topic", topic, "--as", f"{topic}-copy", "--clusterip", node.address)
-            original, copy = (sorted(self.consume(node, name, "%p %T %k %h %s"), key=lambda line: line.split()[0])
+            original, copy = (sorted(consume(node, name, "%p %T %k %h %s"), key=lambda line: line.split()[0])
                               for name in (topic, f"{topic}-copy"))
             self.assertEqual(original, copy)
 
@@ -241,13 +299,9 @@ class Release(ReleaseData, ClusterTest):
         key.chmod(0o600)
         with mock.patch.dict(os.environ, server.environment, BELLWETHER_BUCKET_KEY=str(key)):
             node = self.check_restore_from(expected, "s3://acme/prod")
-        # This restore leaves a gap after the last offset of each partition, which does not count as lag.
-        for group, offsets in expected["groups"].items():
-            [topic] = curl(node, f"/v1/readers/{group}").json()["logs"]
-            self.assertEqual([(one["part"], one["behind"]) for one in offsets],
-                             [(one["part"], one["behind"]) for one in topic["places"]])
-            self.assertGreater(min(one["end"] for one in topic["places"]), 1_000_000)
-        self.assertEqual([b"0"], self.consume(node, "late", "%o"))
+        for group in expected["groups"]:
+            self.assertGreater(min(one["end"] for one in committed_offsets(node, group)), 1_000_000)
+        self.assertEqual([b"0"], consume(node, "late", "%o"))
 
     @s3_server.needs_s3_server
     def test_bucket_of_528fc75d_is_continued(self):
@@ -415,12 +469,12 @@ class Release(ReleaseData, ClusterTest):
 
     # ---- the eighth release, which has jobs that wait for a retry
 
-    def check_retries(self, release):
+    def check_retries(self, release, level=10):
         """An HTTP worker has released each unfinished job once. A new leader begins their back-off again."""
         queue = expected_of(release)["http_queue"]
         group, topic = queue["group"], queue["topic"]
         leader = self.cluster.wait_until_serving()
-        self.assertIn("; level 10\n", self.cluster.ctl("status").stdout.decode())
+        self.assertIn(f"; level {level}\n", self.cluster.ctl("status").stdout.decode())
         with Connection(leader.port) as kafka:
             self.assertEqual(str(1000 * queue["back_off_s"]), group_configs(kafka, group)["share.retry.backoff.ms"])
         worker, jobs = HttpWorker(leader.address, group, topic), []
@@ -468,6 +522,91 @@ class Release(ReleaseData, ClusterTest):
     def test_login_that_133608f3_has_revoked_stays_revoked_until_the_undo(self):
         self.check_revoked_login("133608f3")
 
+    # ---- the ninth release, which has schemas, a long window and a delayed queue
+
+    def check_schemas(self, node, schemas):
+        registry, latest = Registry.at(node), {}
+        for one in schemas["registered"]:
+            subject, body = one["subject"], one["body"]
+            latest[subject] = latest.get(subject, 0) + 1
+            found = registry.call("POST", f"/subjects/{subject}?deleted=true", body)
+            self.assertEqual((one["id"], latest[subject]), (found["id"], found["version"]), subject)
+            stored = registry.get(f"/schemas/ids/{one['id']}")
+            # The registry keeps Avro and JSON Schema without spaces.
+            self.assertEqual(body["schema"].replace(" ", ""), stored["schema"].replace(" ", ""))
+            for field, default in (("schemaType", "AVRO"), ("references", [])):
+                self.assertEqual(body.get(field, default), stored.get(field, default), subject)
+        self.assertEqual(sorted(latest), registry.get("/subjects?deleted=true"))
+        self.assertEqual(sorted(latest.keys() - schemas["soft_deleted"]), registry.get("/subjects"))
+        for subject, level in schemas["levels"].items():
+            self.assertEqual(level, registry.get(f"/config/{subject}")["compatibilityLevel"])
+
+    def check_that_schemas_work(self, node, schemas):
+        registry, ids = Registry.at(node), {one["subject"]: one["id"] for one in schemas["registered"]}
+        values = [framed(ids["sales-value"], zigzag(3) + b"pen" + zigzag(2)),
+                  framed(ids["bills-value"], b"\x00\x0a\x02\x08\x05"), framed(ids["hidden-value"], b'{"a":1}')]
+        self.assertEqual([{"item": "pen", "count": 2}, {"total": {"cents": 5}, "notes": {}}, {"a": 1}],
+                         [json.loads(result["json"]) for result in registry.decode(values)])
+        # Dropping a field without a default is backward compatible, so only the subject's own level refuses it.
+        self.assertEqual(409, registry.error_code("POST", "/subjects/sales-value/versions",
+                                                  schema_request(record("Order"))))
+
+    def check_waiting_jobs(self, queue, value, configs):
+        """The queue delivers its unfinished jobs, none of which has used up an attempt, and then only a new job."""
+        group, topic = queue["group"], queue["topic"]
+        leader = self.cluster.wait_until_serving()
+        with Connection(leader.port) as kafka:
+            self.assertLessEqual(configs.items(), group_configs(kafka, group).items())
+            self.assertEqual({(topic, 0): len(queue["unfinished"])}, share_offsets(kafka, group, "lag"))
+        self.assertEqual([value.encode()] * queue.get("jobs", 1), consume(leader, topic, "%s"))
+        worker = HttpWorker(leader.address, group, topic)
+        jobs = worker.take(10)
+        self.assertEqual([(offset, value, 1) for offset in queue["unfinished"]],
+                         [(job["offset"], job["message"], job["attempt"]) for job in jobs])
+        self.assertEqual(200, worker.settle("accept", jobs), worker.last)
+        self.cluster.ctl("append", "--topic", topic, "new").check_returncode()
+        self.assertEqual(["new"], [job["message"] for job in worker.take(10)])
+
+    def check_queues_and_schemas(self, release):
+        expected = expected_of(release)
+        self.check_queue(release)
+        self.check_retries(release, level=11)
+        self.check_waiting_jobs(expected["long_queue"], "job", {"share.window.mode": "unfinished"})
+        self.check_waiting_jobs(expected["delayed_queue"], "delayed", {"share.delivery.delay.ms": "1000"})
+        for node in self.cluster.nodes:
+            self.check_schemas(node, expected["schemas"])
+        self.check_that_schemas_work(self.cluster.nodes[0], expected["schemas"])
+
+    @with_kcat
+    def test_of_2b311abe_opens_whole_with_its_groups_queues_and_schemas(self):
+        self.check_consumer_protocol("2b311abe")
+        self.check_queues_and_schemas("2b311abe")
+
+    @with_kcat
+    def test_backup_of_2b311abe_is_restored_topic_by_topic(self):
+        self.check_restore_of_queue_by_topic("2b311abe")
+
+    @with_kcat
+    def test_backup_of_2b311abe_is_restored_whole_and_its_topics_with_gaps_one_by_one(self):
+        self.check_topics_with_gaps(self.check_restore("2b311abe"))
+        self.check_queues_and_schemas("2b311abe")
+
+    @with_kcat
+    @s3_server.needs_s3_server
+    def test_bucket_of_2b311abe_is_restored_whole(self):
+        self.check_bucket_restore("2b311abe")
+        self.check_queues_and_schemas("2b311abe")
+
+    @s3_server.needs_s3_server
+    def test_bucket_of_2b311abe_is_continued(self):
+        self.check_bucket_continues("2b311abe")
+
+    def test_restored_node_of_2b311abe_keeps_its_offsets_and_writes_on_in_a_reused_segment(self):
+        self.check_restored_node("2b311abe")
+
+    def test_login_that_2b311abe_has_revoked_stays_revoked_until_the_undo(self):
+        self.check_revoked_login("2b311abe")
+
     # ---- secured clusters
 
     def test_of_0ea03a2_that_was_closed_stays_closed_and_knows_its_tokens(self):
@@ -491,6 +630,9 @@ class Release(ReleaseData, ClusterTest):
     def test_of_133608f3_that_was_secured_stays_secured_and_knows_its_tokens(self):
         self.check_secured("133608f3")
 
+    def test_of_2b311abe_that_was_secured_stays_secured_and_knows_its_tokens(self):
+        self.check_secured("2b311abe")
+
     def check_secured(self, release):
         port = self.unpack(release)["closed_port"]
         (self.data / "cluster.secret").chmod(0o600)
@@ -512,7 +654,13 @@ class Release(ReleaseData, ClusterTest):
 
 class ReleasedAgent(ReleaseData, AgentTest):
     def test_of_133608f3_keeps_its_service_and_announces_it_again(self):
-        expected = self.unpack("133608f3")
+        self.check_agent("133608f3")
+
+    def test_of_2b311abe_keeps_its_service_and_announces_it_again(self):
+        self.check_agent("2b311abe")
+
+    def check_agent(self, release):
+        expected = self.unpack(release)
         leader = self.start_on(expected["ports"])
         service = expected["agent"]["service"]
         _, _, name, *flags = expected["agent"]["flags"].split()
@@ -524,3 +672,65 @@ class ReleasedAgent(ReleaseData, AgentTest):
         self.assertEqual([service], services_in_catalog(leader, agent))
         [entry] = get(agent, f"/v1/health/service/{service}")
         self.assertEqual((flags[-1], 5432), (entry["Node"]["Address"], entry["Service"]["Port"]))
+
+
+class OlderFullLog(ClusterTest):
+    """A log at level 1 that has filled its disk, as the releases without a cleaner have left it."""
+    MESSAGES = 164
+
+    def unpack(self, node, keeps_checkpoints):
+        with tarfile.open(RELEASES / "full-disk-of-133608f3.tar.xz") as data:
+            data.extractall(node.data)
+        if not keeps_checkpoints:
+            for checkpoint in sorted(node.data.glob("log/*.checkpoint"))[:-1]:
+                checkpoint.unlink()
+        self.stored = [str(offset).encode().ljust(MIB) for offset in range(self.MESSAGES)]
+
+    def start(self, node, *flags):
+        node.start("--quiet", "--clusterip", node.address, *flags)
+        until(node.leader_id, "the node leads")
+
+    def trim(self, node, first):
+        topic_id = curl(node, "/v1/topics/messages").json()["id"]
+        trim = {"type": "change-log", "action": "trim", "log": "messages", "log_id": topic_id, "firsts": [first]}
+        response = node.ask(trim)
+        self.assertEqual("done", response["type"], response)
+
+    def test_is_cleaned_although_its_old_segments_have_no_checkpoints(self):
+        node = self.cluster.new_node()
+        self.unpack(node, keeps_checkpoints=False)
+        self.start(node, "--replay-bytes", "0")
+        self.trim(node, 80)
+        until(lambda: oldest_segment(node) > 1, "the first segment is gone")
+        self.assertTrue(self.stored[80:] == packets.tail(node.address, 80))
+
+    def test_opens_on_a_full_disk_and_a_trim_frees_it(self):
+        self.check_trim_on_full_disk(keeps_checkpoints=True)
+
+    def test_a_trim_frees_a_full_disk_whose_only_checkpoint_is_at_the_end(self):
+        self.check_trim_on_full_disk(keeps_checkpoints=False)
+
+    def check_trim_on_full_disk(self, keeps_checkpoints):
+        def append():
+            value = str(len(self.stored)).encode().ljust(MIB)
+            is_stored = node.ask({"type": "append", "count": 1}, packets.pack([value]))["type"] == "appended"
+            if is_stored:
+                self.stored.append(value)
+            return is_stored
+        if os.geteuid() != 0:
+            self.skipTest("only root can mount a small file system")
+        node = self.cluster.new_node()
+        # The three segments fit, with hardly any space to spare.
+        disk = SmallDisk(node.data, "202m")
+        self.addCleanup(disk.close)
+        self.unpack(node, keeps_checkpoints)
+        disk.fill()
+        self.start(node)
+        self.assertTrue(self.stored == packets.tail(node.address))
+        self.assertFalse(append())
+        # The cleaner has only the space that the older release has left unused.
+        disk.ballast.unlink()
+        self.trim(node, 100)
+        for _ in range(40):
+            until(append, "a message is stored")
+        self.assertTrue(self.stored[100:] == packets.tail(node.address, 100))

@@ -37,7 +37,7 @@ def alone(test):
 
 
 def with_older_release(test):
-    """Marks a class that needs the programs of a release in BELLWETHER_OLD_BIN. tools/test builds them."""
+    """Marks a class that needs the node of the previous release in BELLWETHER_OLD_BIN. tools/test builds it."""
     test.upgrade = True
     return unittest.skipUnless(OLD_PROGRAMS, "BELLWETHER_OLD_BIN is not set")(test)
 
