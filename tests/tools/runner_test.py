@@ -69,6 +69,13 @@ class Runner(unittest.TestCase):
         self.assertRegex(said, rf"\d:\d\d  upgrade from {self.release}\n")
         self.assertNotIn("tools/mutants --share", said)
 
+    def test_only_the_previous_release_is_built(self) -> None:
+        newest = self.base[:8]
+        self.write(f"tests/releases/{newest}/expected.json", "{}")
+        said = self.shell("tools/test --part upgrades")
+        self.assertIn(f"upgrade from {newest}", said)
+        self.assertEqual([newest], os.listdir(self.top / "build/releases"))
+
     def test_the_model_always_follows_runs_but_is_searched_only_after_a_change(self) -> None:
         said = self.shell("tools/test --ci")
         self.assertIn("tests/model/follow.py", said)
