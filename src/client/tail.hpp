@@ -58,9 +58,9 @@ class Tail {
 
   // Returns the offset after the last message that was handed over, or 0 if the options name a log.
   // Another call goes on where this one has ended.
-  // Errors: there is no such log or part (no_such_file_or_directory); the log begins after `from`; a member is too old for a `from` that is no offset; a refusal that no other
-  //         member would change; patience is over
-  //         without progress (it counts from the end of the last stream that has served, so that a long tail never ends by it).
+  // Errors: there is no such log or part (no_such_file_or_directory); the log begins after `from`; a refusal that no
+  //         other member would change; patience is over without progress (it counts from the end of the last stream
+  //         that has served, so that a long tail never ends by it).
   asio::awaitable<Result<Offset>> run(std::chrono::milliseconds patience);
   // Makes run() return within a second. No event comes after this call.
   void stop();
