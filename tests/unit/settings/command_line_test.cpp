@@ -259,6 +259,32 @@ TEST_F(CommandLine, TakesAnArgumentAsAFlagOnlyByItsSecondName) {
   EXPECT_THAT(mistake({"remove", "--id", "7"}), HasSubstr("unknown flag --id"));
 }
 
+TEST_F(CommandLine, TakesAStoredNameFromAVariableAndAFileButNotAsAFlag) {
+  program_.commands.clear();
+  program_.config_flag = "--config";
+  program_.flags = {{.names = "--config", .value = "FILE", .help = "a file", .reader = into_text(from_)},
+                    {.names = "--syslog-topic",
+                     .value = "NAME",
+                     .help = "a topic",
+                     .reader = into_text(message_),
+                     .stored_name = "--syslog-log"}};
+  EXPECT_THAT(mistake({"--syslog-log", "a"}),
+              HasSubstr("unknown flag --syslog-log (did you mean --syslog-topic?)"));
+
+  const std::string file = testing::TempDir() + "bellwether-stored-name-" + std::to_string(::getpid());
+  std::ofstream(file) << "syslog-log = b\n";
+  EXPECT_FALSE(run({"--config", file}).exit);
+  std::filesystem::remove(file);
+  EXPECT_EQ(message_, "b");
+
+  environment_["BELLWETHER_SYSLOG_LOG"] = "c";
+  EXPECT_TRUE(run({}).warnings.empty());
+  EXPECT_EQ(message_, "c");
+  environment_["BELLWETHER_SYSLOG_TOPIC"] = "d";
+  EXPECT_FALSE(run({}).exit);
+  EXPECT_EQ(message_, "d");
+}
+
 TEST_F(CommandLine, PassesArgumentsOn) {
   EXPECT_THAT(run({"bench", "--rate", "-5", "--help"}).passed_on, ElementsAre("--rate", "-5", "--help"));
 }
