@@ -4,13 +4,9 @@
 groups:
   - name: bellwether
     rules:
-      # These are the problems that any member sees. A member of an older release names no subjects, and knows no silences.
+      # These are the problems that any member sees.
       - record: bellwether:problem
-        expr: >
-          max by (job, kind, subject) (bellwether_problem)
-          or on (job, kind) label_replace(
-            max by (job, kind) (bellwether_problems > 0 unless on (job, instance) bellwether_member_info)
-            unless on (job, kind) bellwether_silence, "subject", "(unknown)", "", "")
+        expr: max by (job, kind, subject) (bellwether_problem)
       # A silence outlasts a restart of the nodes, but ends as soon as its problem is reported.
       - record: bellwether:silenced
         expr: max by (job, kind, subject) (last_over_time(bellwether_silence[5m])) unless bellwether:problem

@@ -33,8 +33,6 @@ constexpr std::chrono::milliseconds host_lifetime{catalog::host_ttl_ms + catalog
 // election.
 constexpr auto left_behind_for = 2 * host_lifetime;
 constexpr const char* only_sessions = "&sessions";
-// The leader looks for the sessions of removed hosts five times a second.
-constexpr std::chrono::seconds removal_noticed_within{2};
 
 // With ip_nonlocal_bind, which hosts with a floating address often set, a socket can be bound to any address.
 // But the kernel finds no route from one that the machine lacks. Connecting a UDP socket sends nothing.
@@ -175,8 +173,7 @@ asio::awaitable<void> Announcer::announce() {
   // A store that is too full for the changes must not fail the host, and with it all services and locks. The
   // refusal stays the problem that is shown, whatever the renewal returns.
   const HostProblem::Reason reason = problem_.value_or(HostProblem()).reason;
-  if (reason == HostProblem::Reason::refused || reason == HostProblem::Reason::older_members)
-    std::ignore = co_await put_host({});
+  if (reason == HostProblem::Reason::refused) std::ignore = co_await put_host({});
 }
 
 asio::awaitable<void> Announcer::renew() {
@@ -207,9 +204,6 @@ asio::awaitable<bool> Announcer::end_sessions_of_former_boot() {
     if (!outcome && outcome.error().is_in_doubt) co_await pause_for(client::Attempts::give_up_after);
     co_return false;
   }
-  // An older member has removed the whole host instead, and its leader ends the sessions when it notices
-  // that.
-  if (!outcome->body.starts_with('{')) co_await pause_for(removal_noticed_within);
   node::log::info("the machine has rebooted, so its sessions without a TTL have ended");
   Notes notes = store_.notes();
   notes.has_rebooted = false;
@@ -302,7 +296,6 @@ asio::awaitable<Announcer::Outcome> Announcer::call_about(const std::string& nam
                                                           std::string method, const std::string& query,
                                                           std::string body) {
   client::HttpTerms terms = Cluster::terms(Cluster::member_within + client::time_to_send(body.size()));
-  terms.is_unsupported = is_of_older_release;
   terms.may_repeat = query != only_sessions;
   std::string target = std::string(consul::HostCalls::path_prefix) + name +
                        "?address=" + client::percent_encoded(address) + query;

@@ -11,7 +11,7 @@
 namespace bellwether::agent {
 
 struct HostProblem {
-  enum class Reason : std::uint8_t { starting, no_member, no_leader, older_members, name_taken, refused };
+  enum class Reason : std::uint8_t { starting, no_member, no_leader, name_taken, refused };
 
   Reason reason = Reason::starting;
   std::string what = "the cluster has not responded yet";
@@ -21,8 +21,6 @@ struct HostProblem {
 std::string name_of(HostProblem::Reason reason);
 // Returns true if the cluster has responded and said no, so that a quick retry would not help.
 bool is_refusal(HostProblem::Reason reason);
-// A member's own 404 is a line of text, while a release without agents responds in JSON.
-bool is_of_older_release(const client::MemberResponse& response);
 // Explains a call about the host that has not succeeded.
 HostProblem problem_in(const client::HttpClient::Outcome& outcome);
 

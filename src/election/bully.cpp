@@ -135,7 +135,7 @@ void Bully::judge_own_leadership(const Situation& situation, const Votes& votes)
 // E16: those who are silent may be held up, or what they sent may.
 // What has delayed the answers of one voter may strike any other next, so the greatest patience counts for all (E19).
 bool Bully::forgives(const Situation& situation) {
-  // A member whose entries are arriving is alive. An older release queues its heartbeats after them (M5).
+  // A member whose entries are arriving is alive, and its heartbeats may be queued after them (M5).
   std::uint64_t patience = situation.is_receiving ? patience_heartbeats_max : 0;
   if (round_.do_delays_recur()) {
     for (const NodeId voter : situation.voters) patience = std::max(patience, round_.patience_with(voter));
@@ -157,7 +157,7 @@ int Bully::rounds_to_yield(const Situation& situation) const {
     longest = std::max(longest, found->second.last);
     in_sync_from = std::max(in_sync_from, found->second.in_sync_from);
   }
-  // All logs that are in sync rank alike, and the others by their length. Older releases count only entries.
+  // All logs that are in sync rank alike, and the others by their length.
   const auto rank = [&](Index last, bool has_room, std::uint32_t priority, NodeId id) {
     return std::tuple(std::min(last, in_sync_from), last + options_.preferred_lag >= longest, has_room,
                       priority, id);

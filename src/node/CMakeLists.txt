@@ -1,5 +1,5 @@
 # What two nodes say to each other first is judged without a socket, by the simulator, too.
-bellwether_layer(node_hello SOURCES links/hello_check.cpp report/refusals.cpp DEPENDS replication state protocol base)
+bellwether_layer(node_hello SOURCES links/hello_check.cpp report/floor.cpp report/refusals.cpp DEPENDS replication state protocol base)
 
 # What a user tells a node: by itself, so that a fuzzer need not stand on all of the node.
 bellwether_layer(node_options SOURCES options/bucket_flags.cpp options/data_flag.cpp options/options.cpp options/published_addresses.cpp

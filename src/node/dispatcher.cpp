@@ -6,6 +6,7 @@
 #include <utility>
 #include <variant>
 
+#include "base/printable.hpp"
 #include "base/step_name.hpp"
 #include "node/append_check.hpp"
 #include "node/joining/other_clusters.hpp"
@@ -137,6 +138,9 @@ Joined Dispatcher::joined_as(NodeId id) const {
 void Dispatcher::take(const Asker& asker, Hello hello) {
   const std::chrono::milliseconds round_trip(engine_.replica().peer(hello.from).round_trip.value_or(0));
   auto refused = inbound_.admit(asker.connection, hello, engine_.replica().decided_state(), round_trip);
+  // A program below the floor cannot claim this node's address either, since that could stop this member (KV17).
+  if (refused && hello.version_max < version_min)
+    return refuse_below_floor(asker, hello.address, *std::move(refused));
   if (refused) {
     // A former member, or the former holder of an address, is dialled by mistake now and then; the rest is
     // worth a look. A greeting is repeated every few seconds, and OtherClusters logs its sender once.
@@ -156,6 +160,12 @@ void Dispatcher::take(const Asker& asker, Hello hello) {
   if (!hello.is_bypass) events_.on_hello(hello);
 }
 
+void Dispatcher::refuse_below_floor(const Asker& asker, const std::string& address, ErrorAnswer why) {
+  if (refused_programs_.note(address, RefusedPrograms::Clock::now()))
+    log::warn(asker.connection->remote() + " was refused: " + why.message);
+  refuse_and_close(asker, std::move(why));
+}
+
 void Dispatcher::take(const Asker& asker, Message message) {
   const auto from = inbound_.sender(*asker.connection);
   if (!from) {
@@ -164,7 +174,7 @@ void Dispatcher::take(const Asker& asker, Message message) {
   // A downgraded member may have been admitted just before the rise of the level was committed.
   const std::uint32_t level = engine_.replica().decided_state().level();
   if (engine_.replica().level_of(*from).value_or(level) < level)
-    return refuse_and_close(asker, refusal_of_older_release(*from));
+    return refuse_and_close(asker, refusal_of_older_release(*from, level));
   asker.connection->no_answer(asker.slot);
   const auto step = engine_.step();
   const auto bytes = entry_bytes(message);
@@ -266,6 +276,11 @@ void Dispatcher::take(const Asker& asker, const RegisterRequest& request) {
 }
 
 void Dispatcher::take(const Asker& asker, Join join) {
+  // Only the code `refused` ends the search of such a program. After any other code it might found a cluster of its own.
+  if (join.level < state::floor_level) {
+    const std::string why = below_floor_text("the joining node " + printable(join.address));
+    return refuse_below_floor(asker, join.address, refusal(ErrorCode::refused, why));
+  }
   const auto& former = engine_.replica().decided_state().former();
   if (std::ranges::find(former, join.cluster) != former.end()) {
     join.replaces.reset();  // that id was the former cluster's: here it may be somebody else's

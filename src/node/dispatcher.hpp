@@ -13,6 +13,7 @@
 #include "node/engine/engine.hpp"
 #include "node/links/inbound.hpp"
 #include "node/member_service.hpp"
+#include "node/report/floor.hpp"
 #include "node/report/metrics.hpp"
 #include "transport/connection.hpp"
 
@@ -66,6 +67,7 @@ class Dispatcher : public transport::PacketHandler {
   template <typename AnswerPacket>
   void take(const Asker& asker, const AnswerPacket& packet);  // an answer is no request
 
+  void refuse_below_floor(const Asker& asker, const std::string& address, ErrorAnswer why);
   void append_in_turn(const Asker& asker, AppendRequest&& request);
   bool may_begin_caller();
   Joined joined_as(NodeId id) const;
@@ -81,6 +83,7 @@ class Dispatcher : public transport::PacketHandler {
   // So many callers of tokens have begun in the second from this time on.
   std::chrono::steady_clock::time_point callers_counted_since_;
   std::size_t callers_begun_ = 0;
+  RefusedPrograms refused_programs_;
   Lifetime lifetime_;
 };
 

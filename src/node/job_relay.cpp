@@ -177,11 +177,6 @@ asio::awaitable<Packet> JobRelay::ask_at(NodeId leader, CallPtr call) {
     (*connection)->close();
   }
   if (!response) co_return leader_unreached(response.error());
-  if (const auto* error = std::get_if<ErrorAnswer>(&*response);
-      error != nullptr && error->code == ErrorCode::unknown_type) {
-    co_return Packet(refusal(ErrorCode::version, "the leader runs an older release without HTTP workers",
-                             "upgrade all members, one after the other"));
-  }
   co_return *std::move(response);
 }
 

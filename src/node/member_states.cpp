@@ -32,8 +32,8 @@ void MemberStates::on_hello(NodeId from, const std::string& outside_address, con
 
 void MemberStates::on_heartbeat(NodeId from, const HeartbeatRequest& heartbeat) {
   Member& member = members_[from];
-  // A repeated heartbeat may say nothing about the log. In the oldest release no heartbeat does.
-  if (heartbeat.sure || heartbeat.in_doubt || member.release.empty()) {
+  // A repeated heartbeat may say nothing about the log.
+  if (heartbeat.sure || heartbeat.in_doubt) {
     member.has = heartbeat.sure ? heartbeat.sure->index : 0;
     member.reported_at = stepped_at_;
   }

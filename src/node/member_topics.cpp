@@ -95,14 +95,6 @@ void MemberTopics::confirm(OnDone done) {
   });
 }
 
-bool MemberTopics::can_store_configs() const {
-  const replication::Replica& replica = engine_.replica();
-  return replica.decided_state().has_configs() ||
-         std::ranges::all_of(replica.decided_state().members().all(), [&](const auto& member) {
-           return member.first == self_ || replica.level_of(member.first).value_or(0) >= state::configs_level;
-         });
-}
-
 void MemberTopics::change(ChangeTopicRequest request, OnDone done) {
   const state::Topic* topic = logs().find(request.id);
   if (request.action != ChangeTopicRequest::Action::trim || topic == nullptr ||
@@ -122,15 +114,7 @@ void MemberTopics::change(ChangeTopicRequest request, OnDone done) {
 }
 
 void MemberTopics::submit(const ChangeTopicRequest& request, OnDone done) {
-  // A leader of an older release would ignore the configs, and report success.
-  const std::uint32_t level = replication::level_for(request);
-  if (level >= state::configs_level) {
-    const char* feature =
-        level == state::configs_level ? "store topic configs" : "apply this retention or compaction";
-    if (auto refused = refuse_level(engine_.replica(), level, feature))
-      return done(tl::unexpected(*std::move(refused)));
-  }
-  OnDone on_changed = [this, request, level, done = std::move(done)](const service::Reply<Done>& answer) {
+  OnDone on_changed = [this, request, done = std::move(done)](const service::Reply<Done>& answer) {
     if (!answer && answer.error().code == ErrorCode::unknown &&
         request.action == ChangeTopicRequest::Action::make) {
       return confirm([this, request, done, answer](const auto& seen) {
@@ -140,12 +124,7 @@ void MemberTopics::submit(const ChangeTopicRequest& request, OnDone done) {
       });
     }
     if (!answer) return done(answer);
-    confirm([this, level, done](const auto& seen) {
-      // The request may have waited for a leader whose release was not known here yet.
-      if (seen && level == state::retention_level && !engine_.replica().decided_state().has_retention())
-        return done(tl::unexpected(refusal(
-            ErrorCode::version, "a leader of an older release has stored the setting, but does not apply it",
-            "finish the upgrade")));
+    confirm([done](const auto& seen) {
       if (seen) return done(seen);
       done(tl::unexpected(
           refusal(ErrorCode::unknown,

@@ -41,17 +41,12 @@ class MemberTopics : public service::TopicService {
 
   const state::Topics& logs() const override { return engine_.replica().decided_state().logs(); }
   bool is_prepared() const override { return engine_.replica().decided_state().has_logs(); }
-  bool is_of_older_release(NodeId member) const override {
-    return !is_prepared() &&
-           engine_.replica().level_of(member).value_or(state::logs_level) < state::logs_level;
-  }
   MemberState state_of(NodeId member) const override { return members_.of(member); }
   std::optional<Spreading> spreading() const override { return members_.uplink().spreading; }
   std::vector<NodeId> voters() const override { return engine_.replica().decided_state().members().voters(); }
   std::uint32_t default_partitions() const override { return engine_.replica().topic_defaults().partitions; }
   service::TopicUsage usage_of(const state::Topic& topic) const override;
   service::NodeRetention node_retention() const override;
-  bool can_store_configs() const override;
   std::uint64_t now_ms() const override { return credible_now_ms(engine_.replica()); }
   Leadership leadership() const override;
   Subscription watch_leadership(std::function<void()> changed) override;
@@ -76,9 +71,6 @@ class MemberTopics : public service::TopicService {
     return engine_.replica().decided_state().level() >= state::consumer_protocol_level;
   }
   Index decided() const override { return engine_.replica().decided(); }
-  std::optional<ErrorAnswer> refuse_transactions() const override {
-    return refuse_level(engine_.replica(), state::transactions_level, "take part in transactions");
-  }
 
  private:
   void change(ChangeTopicRequest request, OnDone done) override;

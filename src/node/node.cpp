@@ -13,6 +13,7 @@
 #include "node/joining/start_check.hpp"
 #include "node/options/host_names.hpp"
 #include "node/report/exit_status.hpp"
+#include "node/report/floor.hpp"
 #include "node/report/log.hpp"
 #include "node/report/member_metrics.hpp"
 #include "node/report/refusals.hpp"
@@ -54,7 +55,6 @@ replication::Options core_options(const Options& options, const storage::Identit
   core.heartbeat = static_cast<replication::Ticks>(options.heartbeat.count());
   core.evict_rounds = options.evict_rounds;
   core.serves_strangers = options.allow_open;
-  core.requires_authentication = options.is_closed();
   core.paces_producers = !options.no_pacing;
   core.makes_logs = !options.no_new_logs;
   core.new_topics = {options.default_partitions,
@@ -251,7 +251,7 @@ OtherClusters::Events Node::contact_events() {
   OtherClusters::Events events;
   events.state = [this]() -> const state::Tables& { return engine_.replica().decided_state(); };
   events.on_asked = [this](const std::vector<Inquiry::Finding>& findings) {
-    if (rejoins_) recovered_elsewhere_.hear(own_.cluster, findings);
+    if (rejoins_) look_for_successors(findings);
   };
   events.on_successor = [this](const std::string& cluster) {
     recovered_elsewhere_.note_possible_rival(cluster);
@@ -302,9 +302,11 @@ void Node::on_step() {
   catch_up_.on_step(engine_.replica(), engine_.store(), member_states_.own_state(),
                     member_states_.committed());
   metrics_.on_step(engine_.replica().leader());
-  const bool has_leader = engine_.replica().leader().has_value();
-  had_leader_ = had_leader_ || has_leader;
-  if (!departure_) search_.on_step(has_leader, addresses_.wanted());
+  const auto leader = engine_.replica().leader();
+  had_leader_ = had_leader_ || leader;
+  // Another member may name a leader that is below the floor.
+  if (is_starting_ && leader) is_starting_ = *leader != own_.id && !peers_.is_up(*leader);
+  if (!departure_) search_.on_step(leader && !is_starting_, addresses_.wanted());
   if (!departure_ && identity_.membership == storage::Membership::leaving && is_sure_to_stay())
     write_membership(storage::Membership::member);  // the leave of an earlier process came to nothing
   if (engine_.replica().is_removed() && !std::exchange(removed_, true)) on_removed();
@@ -365,10 +367,13 @@ void Node::learn_levels(NodeId peer, const Hello& hello) {
 
 void Node::on_refused(NodeId peer, const ErrorAnswer& why) {
   if (is_given_up_) return;
-  const std::string text = why.message + (why.hint.empty() ? "" : "; " + why.hint);
+  const bool is_outdated = is_from_below_floor(why);
+  const std::string text =
+      is_outdated ? below_floor_text("that node") : why.message + (why.hint.empty() ? "" : "; " + why.hint);
   const bool is_member = engine_.replica().tail_state().members().has(peer);
   if (std::exchange(refusals_[peer], text) != text && is_member)
-    log::warn(name_of(peer) + " refuses this node: " + text);
+    log::warn((is_outdated ? "no link to " + name_of(peer) + ": " : name_of(peer) + " refuses this node: ") +
+              text);
   if (why.code == ErrorCode::id_in_use && id_conflict_.on_id_in_use(IdConflict::Clock::now()))
     return on_stolen_id(peer);
   if (!why.recovered_as.empty() && addresses_.wanted().contains(peer)) {
@@ -391,10 +396,23 @@ void Node::follow_configuration() {
 
 void Node::on_answers(const std::vector<Inquiry::Finding>& findings) {
   if (departure_) return;
-  recovered_elsewhere_.hear(own_.cluster, findings);
+  if (const auto why =
+          is_starting_ && !is_given_up_ ? why_not_to_follow(own_.cluster, findings) : std::nullopt) {
+    give_up_cluster();
+    return events_.on_leader_below_floor(*why);
+  }
+  look_for_successors(findings);
   if (engine_.replica().tail_state().members().is_voter(own_.id)) other_clusters_.meet(findings);
   auto found = addresses_in(findings, identity_.cluster);
   if (addresses_.hear(std::move(found), engine_.replica())) peers_.set_wanted(addresses_.wanted());
+}
+
+// A program below the floor stops no running member, not even as the survivor of a recovery (KV17).
+void Node::look_for_successors(std::vector<Inquiry::Finding> findings) {
+  std::erase_if(findings, [this](const Inquiry::Finding& finding) {
+    return !is_starting_ && finding.status.cluster != own_.cluster && is_below_floor(finding.status);
+  });
+  recovered_elsewhere_.hear(own_.cluster, findings);
 }
 
 // ---- the end
@@ -429,7 +447,7 @@ void Node::begin_departure(Departure::Way way) {
   departure_->begin(way);
 }
 
-// The other members stop naming this one to clients. Older releases ignore the field, and would refuse a new kind of message.
+// The other members stop naming this one to clients.
 void Node::announce_stop() {
   for (const auto& [id, address] : addresses_.wanted())
     peers_.send(id, HeartbeatRequest{.lost = std::nullopt, .stops = true});

@@ -50,7 +50,9 @@ class Node {
  public:
   struct Events {
     std::function<void(int status)> on_exit;  // the program's exit status; once
-    std::function<void()> on_revoked;         // the keyring refuses other names than before
+    // The node has never had a leader that it can follow, and has found one below the floor (KV17).
+    std::function<void(const std::string& why)> on_leader_below_floor;
+    std::function<void()> on_revoked;  // the keyring refuses other names than before
     // With either of these two events the node has stopped serving, and start_table.hpp decides what follows.
     std::function<void(std::vector<Successor>, bool had_leader, Index last)> on_successors;
     std::function<void(const Result<void>& stored)> on_claimed;
@@ -92,6 +94,7 @@ class Node {
   void learn_levels(NodeId peer, const Hello& hello);
   void on_refused(NodeId peer, const ErrorAnswer& why);
   void on_answers(const std::vector<Inquiry::Finding>& findings);
+  void look_for_successors(std::vector<Inquiry::Finding> findings);
   void follow_configuration();
   void begin_departure(Departure::Way way);
   void announce_stop();
@@ -146,6 +149,8 @@ class Node {
   bool gives_up_its_log_ = false;
   bool is_outvoted_ = false;  // by members of another history
   bool had_leader_ = false;
+  // The node is starting until it leads, or has a link to its leader.
+  bool is_starting_ = true;
 };
 
 }  // namespace bellwether::node

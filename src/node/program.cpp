@@ -157,7 +157,7 @@ bool Program::listen_for_dns(const Languages& languages, const Languages::OnBoun
   listener_->speak_dns(languages.dns);
   if (options_.dns_from.empty()) return true;
   std::error_code error = languages.open_dns_udp(listener_->address(), options_.port, on_own_port);
-  // Older releases needed no UDP port, so a node still starts where another program has it.
+  // Few clusters use DNS, so a node still starts where another program has the UDP port.
   if (error && options_.dns_port != options_.port) {
     log::warn("cannot answer DNS on UDP port " + std::to_string(options_.port) + ": " + error.message() +
               ". Free that port, or use --dns-port");
@@ -316,6 +316,7 @@ void Program::start_node() {
   if (logins_) logins_->keep_keys_in(data_.directory().path());
   Node::Events events;
   events.on_exit = [this](int status) { exit(status); };
+  events.on_leader_below_floor = [this](const std::string& why) { fail(why, exit_status::usage); };
   events.on_successors = std::bind_front(&Startup::on_successors, &startup_);
   events.on_claimed = [this](const Result<void>& stored) {
     if (stored) return restart();

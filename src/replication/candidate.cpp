@@ -239,7 +239,7 @@ void Candidate::pull() {
 void Candidate::send_prepares() {
   for (const NodeId voter : core_.possible_voters()) {
     if (voter == core_.options.self || promises_.contains(voter) || !can_adopt_from(voter)) continue;
-    // The message that is arriving may be the promise, to which an older release attaches a whole chunk.
+    // The message that is arriving may be the promise, which can have entries attached.
     if (!prepared_.insert(voter).second && core_.peer(voter).is_sending) continue;
     core_.send(voter, Prepare{.ballot = core_.promised,
                               .last_ballot = core_.log.last_ballot(),

@@ -2,26 +2,13 @@
 // Threads: none, no lock.
 #pragma once
 
-#include <algorithm>
 #include <deque>
 #include <optional>
 
 #include "replication/options.hpp"
 #include "state/store.hpp"
-#include "state/tables.hpp"
 
 namespace bellwether::replication {
-
-// Returns the limits in a log of this level. While older releases may be members, the history has only the room that the store
-// leaves in a snapshot that they take (KV11).
-inline state::HistoryLimits history_limits(const Options& options, std::uint32_t level) {
-  state::HistoryLimits limits = options.history;
-  if (level >= state::logs_level) return limits;
-  const std::uint64_t store_bytes = std::min(options.store_bytes_max, options.older_store_bytes_max);
-  limits.room_bytes = std::min(limits.room_bytes, options.older_state_bytes_max - store_bytes);
-  limits.bytes_max = std::min(limits.bytes_max, options.older_store_bytes_max / 4);
-  return limits;
-}
 
 class Compactions {
  public:

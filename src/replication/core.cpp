@@ -117,7 +117,7 @@ std::uint64_t Core::silence_since_outage(NodeId member) const {
   return std::min(peer(member).silent_heartbeats.value_or(0), heartbeats_since_outage);
 }
 
-// A member of an older release counts as agreeing with this one. One that misses a round counts with its last
+// A member that sends no clock counts as agreeing with this one. A member that misses a round counts with its last
 // clock, or a single fast clock would then date the leader's entries.
 void Core::agree_on_time() {
   std::erase_if(clock_offsets, [this](const auto& item) { return !config().is_voter(item.first); });

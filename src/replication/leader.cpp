@@ -204,7 +204,7 @@ void Leader::append(RequestId request, const Group& group, Bytes messages, const
 void Leader::run(RequestId request, const CommandGroup& group, const Bytes& commands) {
   if (!require_level(request, state::level_for_commands(commands, core_.log.tail_state().level()))) return;
   if (!prepare_compaction(request, commands)) return;
-  // The level comes only when it is needed, because older releases can no longer join then (LG17).
+  // Fair eviction needs its level before the table of consumer groups is full (LG17).
   constexpr state::ReaderLimits most;
   if (!core_.store().readers().has_room_for(most.readers_max / 2, most.places_max / 2, most.bytes_max / 2))
     prefer_level(state::fair_eviction_level);
@@ -228,12 +228,6 @@ bool Leader::take_commands(RequestId request, const CommandGroup& group, const B
   const auto has_room = has_room_in_store(group, commands.text(), limit);
   if (!has_room) return false;
   if (!*has_room) return core_.refuse(request, ErrorCode::store_full), true;
-  // Older releases refuse the snapshot of a large store, so the level is raised before the store grows beyond their limit (KV11).
-  if (!core_.log.tail_state().has_logs() && limit > core_.options.older_store_bytes_max) {
-    const auto stays_small = has_room_in_store(group, commands.text(), core_.options.older_store_bytes_max);
-    if (!stays_small) return false;
-    if (!*stays_small && !require_level(request, state::logs_level)) return true;
-  }
   const bool is_full = commands_.bytes_with(group.bytes) > core_.options.batch_bytes_max ||
                        commands_.count() >= core_.options.entry_commands_max;
   if (is_full || commands_.has_long_group() || OpenCommands::is_long(commands)) seal();
@@ -337,14 +331,14 @@ void Leader::append_due_ends() {
   if (!due.empty()) seal();
 }
 
-// Raises the level ahead of the first compaction, if all members support that (KV16). Returns false after refusing
-// a command that only the leader may make, which an older member could not read.
+// Raises the level ahead of the first compaction (KV16). Returns false after refusing a command that only the leader
+// may make.
 bool Leader::prepare_compaction(RequestId request, const Bytes& commands) {
   const auto cause = command::compaction_in(commands.span());
   if (cause && *cause != command::Compact::Cause::client)
     return core_.refuse(request, ErrorCode::refused, "only the leader gives a compaction a cause"), false;
   if (core_.log.tail_state().has_deletion_map() || !core_.options.history.raises_level) return true;
-  const state::HistoryLimits limits = history_limits(core_.options, core_.log.tail_state().level());
+  const state::HistoryLimits& limits = core_.options.history;
   const state::History& history = core_.store().history();
   const bool is_near =
       cause || history.events() > limits.events_max / 2 || history.bytes() > limits.bytes_max / 2;
@@ -379,7 +373,7 @@ void Leader::append_own(const command::Command& command) {
 
 // The history is compacted along the way, so that it costs no entry of its own, except behind a long group.
 void Leader::append_commands() {
-  state::HistoryLimits limits = history_limits(core_.options, core_.log.tail_state().level());
+  state::HistoryLimits limits = core_.options.history;
   // The history is in every checkpoint, and several of these have to fit into the kept space.
   if (!has_room_for_messages()) limits.room_bytes = std::min(limits.room_bytes, limits.bytes_max);
   if (const auto upto = compactions_.take_due(core_.store(), limits, core_.now)) {
@@ -481,11 +475,11 @@ void Leader::refuse_doubted(Ticks since_before) {
     core_.refuse(postponed_.first().request, ErrorCode::retry);
 }
 
-// An entry with an owner needs store_level (KV11). Until every member supports that, the producer has no owner (P9).
+// An entry with an owner needs store_level (KV11).
 void Leader::register_producer(RequestId request, std::string owner) {
   if (!has_kept_space()) return core_.refuse(request, ErrorCode::disk_full);
   seal();
-  if (!owner.empty() && !raise_level(state::store_level)) owner.clear();
+  if (!owner.empty() && !require_level(request, state::store_level)) return;
   const Index index = core_.log.last() + 1;
   const ProducerId producer = core_.log.tail_state().id_at(index);
   core_.waiters.add(index, core_.promised, request, RegisterDone{.producer = producer}, core_.now);

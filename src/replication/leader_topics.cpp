@@ -39,12 +39,9 @@ void Leader::append_to(RequestId request, Group group, Bytes messages, AppendTer
   const bool is_full = batch_.bytes_with(group.bytes + sizeof(Offset) + sizeof(group.checksum)) >
                        core_.options.batch_bytes_max;
   if (is_full || batch_.count() > entry_messages_max) seal();
-  if (group.checksum == 0 || core_.log.tail_state().has_batch_checksums())
-    return append(request, group, std::move(messages), terms);
-  Group for_older_members = group;
-  for_older_members.checksum = 0;
-  append(request, for_older_members, std::move(messages), terms);
-  core_.log.open_tail().note_unlogged_checksum(group);
+  // A disk that is short of space keeps the level from rising, and the log cannot have a checksum without it.
+  if (!core_.log.tail_state().has_batch_checksums()) group.checksum = 0;
+  append(request, group, std::move(messages), terms);
 }
 
 // Returns null if the request has got its answer, or will get it.
@@ -63,11 +60,9 @@ const state::Topic* Leader::log_for(RequestId request, const Destination& to, bo
   return topics.find(to.name());
 }
 
-// The default size waits for its level, so that topics can still be created during an upgrade.
 std::variant<Answer, EntryContent> Leader::decide(const ChangeTopicRequest& change) {
-  TopicDefaults defaults = core_.options.new_topics;
+  const TopicDefaults& defaults = core_.options.new_topics;
   if (defaults.retain_bytes > 0) raise_level(state::retention_level);
-  if (!core_.log.tail_state().has_retention()) defaults.retain_bytes = 0;
   return decide_change(core_.log.tail_state().logs(), change, core_.options.makes_logs, defaults);
 }
 

@@ -74,10 +74,10 @@ Decision Membership::join(const Join& join) const {
                    "the address " + join.address + " is that of " + name_of(core_.options.self));
   }
   if (join.level < core_.log.tail_state().level()) {  // KV11
-    return refused(
-        ErrorCode::version,
-        "this cluster uses its store, which the release of the joining node does not have: install the "
-        "release that the members run");
+    return refused(ErrorCode::version, "this cluster uses level " +
+                                           std::to_string(core_.log.tail_state().level()) +
+                                           ", which the release of the joining node does not have: install "
+                                           "the release that the members run");
   }
   if (core_.config().all().size() >= limits::members_max) {
     return refused(ErrorCode::refused,

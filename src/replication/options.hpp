@@ -11,6 +11,7 @@
 #include "protocol/ids.hpp"
 #include "protocol/limits.hpp"
 #include "protocol/topic_change.hpp"
+#include "state/floor.hpp"
 #include "state/history.hpp"
 
 namespace bellwether::replication {
@@ -48,10 +49,6 @@ struct Options {
   std::uint64_t store_bytes_max = 64 * limits::mib;
   // Beyond that the leader compacts the history of the store. Its bytes come on top of the store's.
   state::HistoryLimits history;
-  // Older releases refuse a snapshot of more than 384 MiB. So below state::logs_level the store has no more than the first of these
-  // limits, and together with its history no more than the second. The rest is for the tables (KV11).
-  std::uint64_t older_store_bytes_max = 256 * limits::mib;
-  std::uint64_t older_state_bytes_max = 336 * limits::mib;
   // An entry whose commands are more work than this runs outside of the steps. A step begins no further entry once it has done
   // half as much (docs/internals/calm.md, CA11).
   Cost small_entry{.records = 2'500, .bytes = limits::mib};
@@ -61,8 +58,9 @@ struct Options {
   std::uint64_t waiting_commands_bytes_max = 64 * limits::mib;
   // The node also takes requests of clients without a name (docs/internals/security.md, SC23).
   bool serves_strangers = false;
-  // The node requires authentication, so a release of level 1 cannot connect to it (docs/internals/store.md, KV11).
-  bool requires_authentication = false;
+  // No program below this level can link to this node, so the leader raises the log up to it without asking (KV17).
+  // Tests lower it, so that the existing levels can stand for a future one.
+  std::uint32_t floor_level = state::floor_level;
   // As the leader, this node makes a log for its first message (docs/internals/logs.md, LG5).
   bool makes_logs = true;
   TopicDefaults new_topics;

@@ -191,7 +191,7 @@ void Replica::Impl::hear_stranger(NodeId from, const Message& message) {
   if (reply.other) core.send(from, std::move(reply));
 }
 
-// A member of an older release would take entries of another history.
+// A member of another history gets only heartbeats, so that none of its entries is replaced.
 void Replica::Impl::withhold_from_strangers() {
   std::erase_if(core.output.messages, [this](const Outgoing& outgoing) {
     const bool is_heartbeat = std::holds_alternative<HeartbeatRequest>(outgoing.message) ||

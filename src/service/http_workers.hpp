@@ -21,13 +21,10 @@ inline void await_no_http_workers(Service& node, std::string_view group, OnReply
                       .group = Bytes::copy_of(group),
                       .wait_ms = static_cast<std::uint64_t>(http_workers_awaited_for.count())};
   const auto call = std::make_shared<Subscription>();
-  *call = node.call_jobs(
-      std::move(request), own_work, [call, done = std::move(done)](const Reply<JobsAnswer>& reply) {
-        // A leader of an older release does not know the action, and has always allowed the deletion.
-        if (reply || reply.error().code == ErrorCode::bad_packet || reply.error().code == ErrorCode::version)
-          return done(Done{});
-        done(tl::unexpected(reply.error()));
-      });
+  *call = node.call_jobs(std::move(request), own_work,
+                         [call, done = std::move(done)](const Reply<JobsAnswer>& reply) {
+                           done(reply.map([](const JobsAnswer&) { return Done{}; }));
+                         });
 }
 
 }  // namespace bellwether::service

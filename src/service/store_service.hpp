@@ -75,8 +75,6 @@ class StoreService {
   virtual bool is_ending() const { return false; }
   // Returns the index of the last committed entry that changed the membership.
   virtual Index members_changed_at() const { return 0; }
-  // Returns a member that is known to run a release below that level, or nullopt.
-  virtual std::optional<NodeId> member_below(std::uint32_t /*level*/) const { return std::nullopt; }
   // Restarts the TTL of the session or lease (SE4). The result is false if it has expired.
   void renew(const SessionId& session, const GrantPtr& grant, OnRenewed done,
              const Requester& requester = {});

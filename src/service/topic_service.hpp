@@ -134,7 +134,7 @@ class TopicService {
 
   // Returns true if level 3 is committed here, which allows topics, record batches and consumer groups.
   virtual bool is_prepared() const = 0;
-  // Responds with Done once is_prepared() holds. The error `version` names the members of older releases.
+  // Responds with Done once is_prepared() holds.
   void prepare(OnDone done);
   // These functions check and request the level for Kafka's consumer protocol. Only the leader can raise that level.
   virtual bool allows_consumer_protocol() const { return true; }
@@ -145,14 +145,10 @@ class TopicService {
   // These functions do the same for HTTP workers.
   virtual bool allows_jobs() const { return true; }
   void prepare_jobs(OnDone done);
-  // Returns true if the member runs a release without topics, which does not speak Kafka's protocol either.
-  virtual bool is_of_older_release(NodeId) const { return false; }
   virtual MemberState state_of(NodeId) const { return {}; }
   virtual std::vector<NodeId> voters() const { return {}; }
   // Returns nullopt unless this node, as the leader, should send consumers to followers.
   virtual std::optional<Spreading> spreading() const { return std::nullopt; }
-  // Returns false if a member may run a release without topic configs.
-  virtual bool can_store_configs() const = 0;
   // Returns the time that an entry of this member would get, which one wrong clock does not change (RT22).
   virtual std::uint64_t now_ms() const = 0;
   virtual Leadership leadership() const = 0;
@@ -201,8 +197,6 @@ class TopicService {
   virtual state::BatchNumbers batch_numbers() const { return state::BatchNumbers(0); }
   // Returns the index of the last entry that this member knows to be decided (TX6).
   virtual Index decided() const = 0;
-  // Returns the error `version` if a member is known to run a release without transactions.
-  virtual std::optional<ErrorAnswer> refuse_transactions() const = 0;
   // These functions give the request to this node's core, and never forward it (TX2). Only stage() takes offsets.
   void transact(txn::Request request, const GrantPtr& grant, OnTransacted done);
   void stage(txn::Request request, const command::CommitOffsets& offsets, const GrantPtr& grant,

@@ -5,13 +5,10 @@
 #include "api/catalog/registry.hpp"
 #include "api/catalog/silent_members.hpp"
 #include "protocol/error_answer.hpp"
-#include "state/tables.hpp"
 
 namespace bellwether::catalog {
 namespace {
 
-// An older leader would not end the sessions of a failed host. The releases that know this level also know hosts.
-constexpr std::uint32_t level_with_hosts = state::jobs_level;
 // Only another writer that keeps changing the host can use up so many steps.
 constexpr std::size_t host_steps_max = 1'000;
 constexpr std::size_t measured_services_max = 64;
@@ -47,12 +44,6 @@ void Registry::look_up_host(const std::string& name, const std::string& address,
 void Registry::announce_host(HostState state, Cost size, const service::GrantPtr& grant, OnFingerprint done) {
   if (auto denial = service::refuse(grant, service::OfHost{state.name}))
     return done(tl::unexpected(*std::move(denial)));
-  if (const auto outdated = service_.store()->member_below(level_with_hosts)) {
-    return done(tl::unexpected(
-        refusal(ErrorCode::version,
-                "node " + std::to_string(number(*outdated)) + " runs an older release, without agents",
-                "upgrade all members first")));
-  }
   const auto fingerprint = std::make_shared<std::uint64_t>();
   auto pass = [this, name = state.name, address = state.address,
                tell = noting_rival(state.name, state.address,

@@ -214,10 +214,6 @@ Registry::Planned plan_to_remove(const state::Store&, std::vector<Instance> foun
 
 Source source_of_calls(NodeId self) { return self == own_host_id ? Source::program : Source::unknown; }
 
-bool is_unknown_to_older_releases(const Registry::NewCheck& added) {
-  return added.check.kind == Check::Kind::grpc || added.check.target.starts_with("https://");
-}
-
 std::vector<Place> as_list(const std::optional<Place>& place) {
   return place ? std::vector{*place} : std::vector<Place>();
 }
@@ -257,12 +253,6 @@ Session session_of_check(std::uint64_t ttl_ms, NodeId self) {
 }
 
 void Registry::change(Task task, Done done) {
-  if (const auto outdated =
-          task.needs_level_4 ? service_.store()->member_below(state::configs_level) : std::nullopt)
-    return done(refused(ErrorCode::version,
-                        "node " + std::to_string(number(*outdated)) +
-                            " runs an older release, without HTTPS checks, gRPC checks and external services",
-                        "finish the upgrade first"));
   attempt(std::make_shared<const Task>(std::move(task)), std::move(done), tries_max);
 }
 
@@ -336,7 +326,6 @@ void Registry::add(Service service, std::vector<NewCheck> checks, bool replaces_
                    std::string_view client, const GrantPtr& grant, Done done) {
   for (const NewCheck& check : checks | std::views::take(checks_max))
     done = after_first_report(check, std::move(done));
-  const bool needs_level_4 = std::ranges::any_of(checks, is_unknown_to_older_releases);
   auto places = [id = service.id](const state::Store& store) { return places_of_service(store, id); };
   Members members = members_of(service_);
   service.source = source_of_calls(members.self);
@@ -346,7 +335,7 @@ void Registry::add(Service service, std::vector<NewCheck> checks, bool replaces_
                replaces_checks](const state::Store& store, std::vector<Instance> found) {
     return plan_to_add(store, std::move(found), members, service, origin, checks, replaces_checks);
   };
-  change({grant, std::move(places), std::move(plan), size, needs_level_4}, std::move(done));
+  change({grant, std::move(places), std::move(plan), size}, std::move(done));
 }
 
 void Registry::remove(std::string service_id, bool is_forced, std::string_view client, const GrantPtr& grant,
@@ -397,7 +386,6 @@ void Registry::hand_over(const Place& place, std::set<NodeId> members, Done done
 void Registry::add_check(std::string service_id, NewCheck check, Cost size, const GrantPtr& grant,
                          Done done) {
   done = after_first_report(check, std::move(done));
-  const bool needs_level_4 = is_unknown_to_older_releases(check);
   const bool is_of_member = service_id.empty();
   Places places =
       is_of_member ? just({{}, self(), {}}) : place_of_service(std::move(service_id), check.check.client);
@@ -415,7 +403,7 @@ void Registry::add_check(std::string service_id, NewCheck check, Cost size, cons
       return tl::unexpected(put.error());
     return Change{std::move(found), {std::move(next)}, std::move(new_sessions)};
   };
-  change({grant, std::move(places), std::move(plan), size, needs_level_4}, std::move(done));
+  change({grant, std::move(places), std::move(plan), size}, std::move(done));
 }
 
 void Registry::remove_check(const std::string& check_id, std::string_view client, const GrantPtr& grant,
@@ -446,8 +434,7 @@ void Registry::add_external(External external, Cost size, const GrantPtr& grant,
   auto plan = [shared](const state::Store& store, const std::vector<Instance>& found) {
     return plan_external(store, found, *shared);
   };
-  change({.grant = grant, .places = places, .plan = plan, .brought = size, .needs_level_4 = true},
-         std::move(done));
+  change({.grant = grant, .places = places, .plan = plan, .brought = size}, std::move(done));
 }
 
 void Registry::remove_external_service(NodeId node, const std::string& id, const GrantPtr& grant, Done done) {

@@ -131,7 +131,6 @@ class Registry {
     std::function<Planned(const state::Store&, std::vector<Instance> found)> plan;
     // The size of what the plan adds to them.
     Cost brought = {};
-    bool needs_level_4 = false;
     // If this function returns true, a worker does the work, because even measuring the places would take too long.
     std::function<bool(const state::Store&)> has_many_places = {};
   };

@@ -12,8 +12,8 @@ namespace bellwether::consul {
 using catalog::Health;
 using catalog::Instance;
 
-// A leader of an earlier release neither sets the mark nor takes it away, so this member's own ears count, too. Without a leader
-// they only count in a member's favour: it may be this one that is cut off.
+// The leader cannot store the mark of a failed member on a full disk, so this member's own view counts, too. Without a
+// leader that view only counts in a member's favour, because this member may be the one that is cut off.
 MemberHealth::MemberHealth(const state::Store& store, const Nodes& nodes, bool with_output)
     : checks_(store, with_output) {
   for (const MemberStatus& member : nodes.all()) {

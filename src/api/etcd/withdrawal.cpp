@@ -66,7 +66,7 @@ void Withdrawal::count_versions(const KeyRecord& own) {
   CallMarks marks = CallMarks::of(own.flags);
   // The put below adds a version, too.
   marks.withdrawn += claim_.versions + 1;
-  // A call at an older release has no tag, and deletes the key only if nobody has modified it since.
+  // A key without a tag was last written by a plain put, so its flags do not belong to the lock calls.
   if (marks.tag == 0 || claim_.versions == 0 || marks.withdrawn > CallMarks::withdrawn_max) return;
   const command::Put put{
       .key = own.key, .flags = marks.flags(), .expected = own.modified, .keeps_value = true, .always = true};

@@ -22,7 +22,7 @@ struct CallMarks {
   static CallMarks of(std::uint64_t flags) { return {flags & ~withdrawn_max, flags & withdrawn_max}; }
   std::uint64_t flags() const { return tag | withdrawn; }
 
-  // The tag identifies the latest call. It is 0 after any other put, such as that of an older release.
+  // The tag identifies the latest call. It is 0 after any other put.
   std::uint64_t tag = 0;
   // This many of the key's versions were written by calls that have ended without winning.
   std::uint64_t withdrawn = 0;

@@ -122,7 +122,7 @@ ClusterView view_of(const RequestContext& context) {
   for (const MemberStatus& member : status.members) {
     const auto state = topics.state_of(member.id);
     const auto address = transport::parse_address(broker_address(context, member, state));
-    if (!address || topics.is_of_older_release(member.id)) continue;
+    if (!address) continue;
     Broker broker{static_cast<std::int32_t>(number(member.id)), address->host, address->port};
     if (!state.rack.empty()) broker.rack = state.rack;
     const bool leads = member.id == leadership.leader;

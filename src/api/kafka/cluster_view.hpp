@@ -40,7 +40,7 @@ struct ClusterView {
   std::string cluster_id;
   // A node is omitted after a clean shutdown or, while there is a leader, after limits::silent_broker_ms of
   // silence. A node that knows no leader omits itself unless it is alone, so that clients do not keep asking
-  // an isolated node. Nodes of older releases, even the leader, are omitted because they would reply in text.
+  // an isolated node.
   std::vector<Broker> brokers;
   // The leader is the controller, the leader of every partition and the coordinator of every group.
   Broker leader;

@@ -88,7 +88,7 @@ void check_silence(const StatusAnswer& status, const MemberStatus& member, const
   }
   if (!vitals.refusal.empty()) {
     problem.summary += ", because it refuses the connection: " + vitals.refusal;
-    problem.advice = "Correct its flags, and restart it.";
+    problem.advice = "Correct its flags or its release, and restart it.";
   } else if (vitals.is_blocked) {
     problem.summary += ": it is running, but member " + id_of(status.id) + " cannot connect to its address";
     problem.advice = firewall_advice;

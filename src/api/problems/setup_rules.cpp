@@ -25,8 +25,7 @@ std::string values_in_words(const MembersByValue& values) {
 void check_versions(const StatusAnswer& status, Report& report) {
   MembersByValue versions;
   for (const MemberStatus& member : status.members) {
-    if (member.reachable)
-      note_value(versions, member.version.empty() ? "an older release" : member.version, member.id);
+    if (member.reachable && !member.version.empty()) note_value(versions, member.version, member.id);
   }
   if (versions.size() < 2) return;
   report.add({.kind = Kind::mixed_versions,

@@ -58,13 +58,6 @@ bool belongs_to(const Packet& answer, const Packet& request) {
          (!renew->only_asks || renewed->left_ms.size() == renew->sessions.size());
 }
 
-// A leader of an older release does not know the packets for topics.
-ErrorAnswer in_own_words(const ErrorAnswer& error) {
-  if (error.code != ErrorCode::unknown_type) return error;
-  return refusal(ErrorCode::version, "the leader runs an older release, which cannot do that",
-                 "upgrade all members, one after the other");
-}
-
 }  // namespace
 
 ErrorAnswer unknown_fate(Attempts::Kind kind) {
@@ -101,7 +94,7 @@ asio::awaitable<Packet> LeaderLine::carry(Packet request, Clock::time_point bega
         last = refusal(ErrorCode::no_leader, "this member cannot connect to the leader: " + attempt.unreached,
                        "try again soon");
     } else if (const auto* error = std::get_if<ErrorAnswer>(answer)) {
-      last = in_own_words(*error);
+      last = *error;
       // The log that is there may be the one that an earlier attempt has made.
       next = last.code == ErrorCode::log_exists ? attempts.give_up() : attempts.on_error(last.code, leader);
     } else if (const auto* own = std::get_if<Registered>(answer);

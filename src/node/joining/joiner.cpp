@@ -5,7 +5,10 @@
 #include <utility>
 
 #include "client/member_connection.hpp"
+#include "node/joining/start_check.hpp"
+#include "node/report/floor.hpp"
 #include "node/report/log.hpp"
+#include "protocol/error_answer.hpp"
 #include "transport/coroutine.hpp"
 #include "transport/replicas.hpp"
 
@@ -86,14 +89,43 @@ asio::awaitable<void> Joiner::try_through(std::string seed) {
   asio::steady_timer pause(io_);
   auto target = seed;
   while (!done_) {
-    Packet request(request_);
-    const auto answer = co_await client::ask_once(target, std::move(request), answer_within);
+    // A leader below the floor would admit this node, and keep a member that can never link to it. So the status comes
+    // first (KV17).
+    Packet request = StatusRequest{};
+    auto answer = co_await client::ask_once(target, std::move(request), answer_within);
     if (done_) break;
-    auto step = on_answer(seed, target, answer);
+    const auto* status = answer ? std::get_if<StatusAnswer>(&*answer) : nullptr;
+    Step step;
+    if (status != nullptr && is_of_own_cluster(*status) && is_below_floor(*status)) {
+      step = on_member_below_floor(seed, target, *status);
+    } else {
+      request = request_;
+      if (answer) answer = co_await client::ask_once(target, std::move(request), answer_within);
+      if (done_) break;
+      step = on_answer(seed, target, answer);
+    }
     target = std::move(step.target);
     pause.expires_after(step.after);
     co_await pause.async_wait(transport::as_result);
   }
+}
+
+bool Joiner::is_of_own_cluster(const StatusAnswer& status) const {
+  return request_.cluster.empty() || request_.cluster == status.cluster ||
+         std::ranges::count(status.former, request_.cluster) > 0;
+}
+
+// The leader of such a member may run a release that this node can join.
+Joiner::Step Joiner::on_member_below_floor(const std::string& seed, const std::string& target,
+                                           const StatusAnswer& status) {
+  const Inquiry::Finding member{target, status};
+  if (auto why = why_not_to_follow(status.cluster, {member})) {
+    finish(LeaderBelowFloor{*std::move(why)});
+    return {target};
+  }
+  ErrorAnswer redirection = refusal(ErrorCode::not_leader, below_floor_text("the member " + target));
+  redirection.leader = status.leader;
+  return on_error(seed, target, redirection);
 }
 
 Joiner::Step Joiner::on_answer(const std::string& seed, const std::string& target,

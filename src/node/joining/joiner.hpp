@@ -34,9 +34,13 @@ class Joiner : public std::enable_shared_from_this<Joiner> {
   struct Refused {
     std::string why;
   };
+  // The leader runs a release that this node cannot join (KV17).
+  struct LeaderBelowFloor {
+    std::string why;
+  };
   // The node was told to end while the cluster was deciding the join.
   struct Undecided {};
-  using Outcome = std::variant<Joined, Unreached, Refused, Undecided>;
+  using Outcome = std::variant<Joined, Unreached, Refused, LeaderBelowFloor, Undecided>;
   // Called once.
   using OnDone = std::function<void(Outcome)>;
 
@@ -67,6 +71,8 @@ class Joiner : public std::enable_shared_from_this<Joiner> {
   void begin(Way way, const std::string& address);
   asio::awaitable<void> find_replicas(std::string seed);
   asio::awaitable<void> try_through(std::string seed);
+  bool is_of_own_cluster(const StatusAnswer& status) const;
+  Step on_member_below_floor(const std::string& seed, const std::string& target, const StatusAnswer& status);
   Step on_answer(const std::string& seed, const std::string& target, const Result<Packet>& answer);
   Step on_error(const std::string& seed, const std::string& target, const ErrorAnswer& error);
   Step wait_for(const std::string& seed, const ErrorAnswer& error);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "node/report/floor.hpp"
 #include "protocol/ids.hpp"
 #include "settings/shell_word.hpp"
 #include "transport/address.hpp"
@@ -59,6 +60,20 @@ std::optional<std::string> why_not_to_join(const std::vector<Inquiry::Finding>& 
            ". Name members of one of them by --clusterip";
   }
   return std::nullopt;
+}
+
+std::optional<std::string> why_not_to_follow(const std::string& cluster,
+                                             const std::vector<Inquiry::Finding>& findings) {
+  std::optional<std::string> why;
+  for (const auto& finding : findings) {
+    const StatusAnswer& status = finding.status;
+    if (status.cluster != cluster || status.role != MemberRole::leader) continue;
+    // The upgraded members refuse an old node, so it may not know yet that they have elected another leader.
+    if (!is_below_floor(status)) return std::nullopt;
+    why = below_floor_text("the leader, " + name_of(status.id) + " (" + finding.own_address() + "),") +
+          ". This node exits, and the leader's release can still start on its data directory";
+  }
+  return why;
 }
 
 bool is_reached_from_here_only(const Options& options, const std::string& listens_on) {

@@ -1,7 +1,8 @@
 // node/joining/start_check.hpp: the reasons not to start that other nodes can tell:
 // - a member is at the address that this node would advertise;
 // - a new node finds members of several clusters at --clusterip;
-// - the members are on other machines, and cannot reach this node.
+// - the members are on other machines, and cannot reach this node;
+// - the leader runs a release below the floor.
 // Threads: none, no state.
 #pragma once
 
@@ -30,6 +31,10 @@ std::optional<std::string> why_not_to_start(const Options& options,
 // Returns why a new node must not join: the members that it was told to join belong to several clusters. Returns nullopt if
 // they do not.
 std::optional<std::string> why_not_to_join(const std::vector<Inquiry::Finding>& findings);
+
+// Returns why a starting node must exit if a program below the floor leads `cluster`, or else nullopt (KV17).
+std::optional<std::string> why_not_to_follow(const std::string& cluster,
+                                             const std::vector<Inquiry::Finding>& findings);
 
 // Returns true if only processes on this machine reach the address that the node advertises. `listens_on` is the IP
 // address of --bind, which is 127.0.1.1 for a machine's own name on Debian.

@@ -261,7 +261,7 @@ void Startup::store(start_table::Verdict verdict) {
               stored.error().what);
 }
 
-// Only members that have responded are greeted. An empty node of an older release would take a greeting for a claim.
+// Only members that have responded are greeted.
 void Startup::greet_and_fail(const Obstacle& obstacle) {
   Findings others = findings_;
   std::erase_if(others, [this](const auto& other) { return other.status.cluster == own_.cluster; });
@@ -326,6 +326,8 @@ void Startup::on_joined(Joiner::Outcome outcome) {
          options_.advertise + ": then start it again, or remove it with bellwetherctl remove ID"});
   }
   if (is_ending_) return events_.on_ended();
+  if (const auto* outdated = std::get_if<Joiner::LeaderBelowFloor>(&outcome))
+    return events_.fail({outdated->why, exit_status::usage});
   if (const auto* refused = std::get_if<Joiner::Refused>(&outcome))
     return events_.fail({"the join was refused: " + refused->why});
   unreached_ = std::get<Joiner::Unreached>(std::move(outcome));

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/printable.hpp"
+#include "node/report/floor.hpp"
 #include "node/report/refusals.hpp"
 
 namespace bellwether::node {
@@ -27,21 +29,24 @@ Hello hello_to(const OwnName& own, NodeId to) {
   return hello;
 }
 
-ErrorAnswer refusal_of_older_release(NodeId member) {
+ErrorAnswer refusal_of_older_release(NodeId member, std::uint32_t level) {
   return refusal(ErrorCode::version,
-                 "this cluster uses its store or topics in a form that the release of " + name_of(member) +
-                     " does not have",
+                 "this cluster uses level " + std::to_string(level) + ", which the release of " +
+                     name_of(member) + " does not have",
                  "install the release that the other members run");
 }
 
 std::optional<ErrorAnswer> refusal_of(const Hello& hello, const OwnName& own, const state::Tables& decided) {
-  if (hello.version_min > version_max || hello.version_max < version_min) {
-    return refusal(
-        ErrorCode::version,
-        "this node speaks versions 1 to " + std::to_string(version_max) + " of the members' protocol only",
-        "run the same release on all members");
+  if (hello.version_max < version_min)
+    return refusal(ErrorCode::version,
+                   below_floor_text(name_of(hello.from) + " (" + printable(hello.address) + ")"));
+  if (hello.version_min > version_max) {
+    return refusal(ErrorCode::version,
+                   "this node speaks versions " + std::to_string(version_min) + " to " +
+                       std::to_string(version_max) + " of the members' protocol only",
+                   "run the same release on all members");
   }
-  if (hello.version_max < decided.level()) return refusal_of_older_release(hello.from);
+  if (hello.version_max < decided.level()) return refusal_of_older_release(hello.from, decided.level());
   if (std::ranges::find(decided.former(), hello.cluster) != decided.former().end()) {
     auto why = refusal(ErrorCode::wrong_cluster,
                        "cluster " + hello.cluster + " had lost its majority and was recovered as this one, " +

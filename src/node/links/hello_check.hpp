@@ -7,13 +7,14 @@
 #include <vector>
 
 #include "protocol/packets.hpp"
+#include "state/floor.hpp"
 #include "state/state_machine.hpp"
 
 namespace bellwether::node {
 
 // The members' protocol that this release speaks. The higher version is also the level of the logs that it
-// understands.
-constexpr std::uint32_t version_min = 1;
+// understands. The lower one makes a program below the floor refuse this node's hello, too (KV17).
+constexpr std::uint32_t version_min = state::floor_level;
 constexpr std::uint32_t version_max = state::newest_level;
 
 // Who this node is, as far as a hello is concerned.
@@ -36,7 +37,7 @@ struct OwnName {
 Hello hello_to(const OwnName& own, NodeId to);
 
 // Returns the error for a member whose release lacks the level of the log.
-ErrorAnswer refusal_of_older_release(NodeId member);
+ErrorAnswer refusal_of_older_release(NodeId member, std::uint32_t level);
 
 // `decided`: what is final, so that only a decided removal turns a former member away (X3), and only a decided recovery
 // a member of the cluster before it (F3). A stranger with the cluster's key is let in: it may be a member of whom this node has not heard yet

@@ -123,7 +123,7 @@ void Peers::on_up(NodeId id, const Hello& theirs) {
   // Whatever has broken the link may have broken an idle bypass unnoticed.
   peer.bypass.reset();
   peer.busy_until = {};
-  if (theirs.accepts_bypass) dial_bypass(id, peer);
+  dial_bypass(id, peer);
   if (peer.link->is_without_name()) {
     log::warn("the name in " + peer.address + " does not resolve; " + name_of(id) + " answers at " +
               peer.link->last_reached() + ", where it was before");

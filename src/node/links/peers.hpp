@@ -52,8 +52,7 @@ class Peers {
   using Time = std::chrono::steady_clock::time_point;
   struct Peer {
     std::unique_ptr<transport::PeerLink> link;
-    // Heartbeats take this second connection while entries could delay them (M6). It is null while the link is down,
-    // and for a member of an older release.
+    // Heartbeats take this second connection while entries could delay them (M6). It is null while the link is down.
     std::unique_ptr<transport::PeerLink> bypass;
     // Even a very slow link has delivered by this time what was sent on it.
     Time busy_until;

@@ -40,11 +40,13 @@ void BackupSession::start() {
 
 void BackupSession::begin(Index upto) {
   upto_ = upto;
-  // An older program would stop at the first entry that it does not know, or store a base that it cannot restore.
-  const std::uint32_t archive_level = engine_.replica().keeps_archive() ? state::retention_level : 0;
-  if (std::max(engine_.replica().decided_state().level(), archive_level) > client_level_) {
+  // A program that lacks the log's level would stop at the first entry that it does not know. An archive may come into
+  // being during any response, so its level is the least that a program needs.
+  const std::uint32_t level = std::max(engine_.replica().decided_state().level(), state::retention_level);
+  if (client_level_ < level) {
     return fail(refusal(ErrorCode::version,
-                        "the log has what this release of bellwetherctl cannot read, such as topics",
+                        "this backup needs level " + std::to_string(level) +
+                            ", which this release of bellwetherctl does not have",
                         "upgrade bellwetherctl, which goes on with the same backup"));
   }
   const replication::BallotRuns& ballots = engine_.replica().ballots();
@@ -60,15 +62,10 @@ void BackupSession::begin(Index upto) {
   events.on_ready();
 }
 
-// The archive may come into being during the response to an older client.
-bool BackupSession::has_archive() const {
-  return client_level_ >= state::retention_level && engine_.store().archive() != nullptr;
-}
+bool BackupSession::has_archive() const { return engine_.store().archive() != nullptr; }
 
 // An archive forgets its oldest ballots, so a backup that ends inside a gap may have none.
-bool BackupSession::knows_last_ballot() const {
-  return last_sent_ > 0 && (last_ballot_ != Ballot() || client_level_ < state::retention_level);
-}
+bool BackupSession::knows_last_ballot() const { return last_sent_ > 0 && last_ballot_ != Ballot(); }
 
 // ---- reading
 

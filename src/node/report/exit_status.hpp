@@ -6,6 +6,7 @@ namespace bellwether::node::exit_status {
 
 constexpr int done = 0;
 constexpr int failed = 1;  // another start may go better
+// The operator has to change a flag, or install another release.
 constexpr int usage = 2;
 constexpr int nobody_to_join = 3;
 constexpr int removed = 4;        // somebody wants this node gone

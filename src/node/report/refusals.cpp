@@ -184,16 +184,4 @@ std::string names_of(const std::vector<LeaderInfo>& members) {
   return names.empty() ? "nobody" : names;
 }
 
-std::optional<ErrorAnswer> refuse_level(const replication::Replica& replica, std::uint32_t level,
-                                        const std::string& feature) {
-  if (replica.decided_state().level() >= level) return std::nullopt;
-  for (const auto& [id, member] : replica.decided_state().members().all()) {
-    if (replica.level_of(id).value_or(level) >= level) continue;
-    return refusal(ErrorCode::version,
-                   name_of(id) + " (" + member.address + ") runs an older release, which cannot " + feature,
-                   "finish the upgrade first");
-  }
-  return std::nullopt;
-}
-
 }  // namespace bellwether::node

@@ -23,10 +23,6 @@ std::string way_out(const replication::Replica& replica);
 // What the core refused, completed with what the node knows: who leads, who is missing.
 ErrorAnswer explain(const replication::Refused& refused, const replication::Replica& replica);
 
-// Returns an error if a member is known not to support the level. `feature` says what that member cannot do.
-std::optional<ErrorAnswer> refuse_level(const replication::Replica& replica, std::uint32_t level,
-                                        const std::string& feature);
-
 // The voters that did not answer in the last whole round. This node is never one of them.
 std::vector<LeaderInfo> missing_voters(const replication::Replica& replica);
 

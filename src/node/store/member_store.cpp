@@ -25,14 +25,6 @@ Index MemberStore::members_changed_at() const {
   return engine_.replica().decided_state().members().changed_at();
 }
 
-std::optional<NodeId> MemberStore::member_below(std::uint32_t level) const {
-  const replication::Replica& replica = engine_.replica();
-  for (const auto& [id, member] : replica.decided_state().members().all()) {
-    if (replica.level_of(id).value_or(level) < level) return id;
-  }
-  return std::nullopt;
-}
-
 Revision MemberStore::known_revision() {
   return std::max(engine_.replica().store().revision(), relay_.answered());
 }

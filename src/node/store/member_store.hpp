@@ -41,7 +41,6 @@ class MemberStore : public service::StoreService {
   // Returns false until this member has applied its own join, or after a restart its committed entries.
   bool is_loaded() const { return is_loaded_; }
   Index members_changed_at() const override;
-  std::optional<NodeId> member_below(std::uint32_t level) const override;
   void read(Freshness freshness, OnStore done) override;
   void renew(const SessionId& session, OnRenewed done) override;
   void ask_time_left(const SessionId& session, OnTimeLeft done) override {

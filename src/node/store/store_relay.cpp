@@ -7,8 +7,6 @@
 #include <variant>
 
 #include "node/report/refusals.hpp"
-#include "protocol/group_configs.hpp"
-#include "protocol/login_revocation.hpp"
 
 namespace bellwether::node {
 
@@ -24,27 +22,8 @@ void StoreRelay::run(const command::Command& command, service::StoreService::OnO
   call.memory = memory_.try_acquire(call.command.size());
   if (!call.memory)
     return done(tl::unexpected(explain({ErrorCode::busy, nobody, {}, {}}, engine_.replica())));
-  const std::uint32_t level = engine_.replica().decided_state().level();
-  const auto bytes = std::as_bytes(std::span(call.command));
-  if (level < state::jobs_level && command::has_one_for_jobs(bytes)) {
-    // A leader of an older release would store these configs, and ignore them.
-    auto refused =
-        refuse_level(engine_.replica(), state::jobs_level, "apply a back-off, a worker limit or a delay");
-    if (refused) return done(tl::unexpected(*std::move(refused)));
-    call.new_feature = "back-off, worker limits or delays";
-  }
-  if (level < state::sparse_windows_level && command::has_one_for_window_mode(bytes)) {
-    auto refused = refuse_level(engine_.replica(), state::sparse_windows_level, "apply share.window.mode");
-    if (refused) return done(tl::unexpected(*std::move(refused)));
-    call.new_feature = "share.window.mode";
-  }
   call.done = std::move(done);
   call.trace = trace;
-  if (level < state::logs_level && command::has_one_for_readers(bytes)) call.new_feature = "readers";
-  if (level < state::login_revocations_level && command::has_one_for_logins(bytes))
-    call.new_feature = "logins";
-  if (level < state::share_groups_level && command::has_one_for_share_groups(bytes))
-    call.new_feature = "share groups";
   Lanes<Call>& lanes = call.command.size() > AppendQueue::small_bytes_max ? large_lanes_ : lanes_;
   lanes.add(std::move(call));
 }
@@ -69,9 +48,7 @@ StoreRelay::Calls StoreRelay::take_calls(std::deque<Call>& waiting) {
   std::size_t bytes = 0;
   while (!waiting.empty() && calls.size() < group_commands_max) {
     bytes += waiting.front().command.size();
-    if (!calls.empty() &&
-        (bytes > group_bytes_max || calls.front().goes_alone() || waiting.front().goes_alone()))
-      break;
+    if (!calls.empty() && bytes > group_bytes_max) break;
     calls.push_back(std::move(waiting.front()));
     waiting.pop_front();
   }
@@ -81,17 +58,7 @@ StoreRelay::Calls StoreRelay::take_calls(std::deque<Call>& waiting) {
 void StoreRelay::on_answer(Calls calls, const Packet& answer) {
   const auto* ran = std::get_if<Ran>(&answer);
   if (ran == nullptr) {
-    ErrorAnswer error = std::get<ErrorAnswer>(answer);
-    const Call& first = calls.front();
-    if (error.code == ErrorCode::unknown_type ||
-        (first.goes_alone() && error.code == ErrorCode::bad_packet)) {
-      const auto leader = leader_info(engine_.replica());
-      const std::string name = leader ? names_of({*leader}) + ", which leads," : "the member that leads";
-      error = refusal(
-          ErrorCode::version,
-          name + " runs an older release, which has no " + (first.goes_alone() ? first.new_feature : "store"),
-          "install the same release on all members");
-    }
+    const ErrorAnswer& error = std::get<ErrorAnswer>(answer);
     for (const Call& call : calls) call.done(tl::unexpected(error));
     return;
   }

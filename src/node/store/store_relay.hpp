@@ -46,13 +46,8 @@ class StoreRelay {
     service::StoreService::OnOutcome done;
     TraceParent trace;
     transport::Semaphore::Permit memory;
-    // A leader of an older release refuses a whole group for one command that it does not know (KV11). So a
-    // command goes alone if the log's level lacks its feature, which this text then names.
-    const char* new_feature = nullptr;
     LeaderLine::Clock::time_point began = LeaderLine::Clock::now();
     StepName name = StepName::current();
-
-    bool goes_alone() const { return new_feature != nullptr; }
   };
   using Calls = std::vector<Call>;
 

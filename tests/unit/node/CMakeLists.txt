@@ -2,7 +2,7 @@ bellwether_test(node_test
   SOURCES
     access_files_test.cpp descriptors_test.cpp member_states_test.cpp service_manager_test.cpp
     options/host_names_test.cpp options/options_test.cpp options/published_addresses_test.cpp
-    report/clock_watch_test.cpp report/security_watch_test.cpp report/election_history_test.cpp report/log_test.cpp report/metrics_test.cpp
+    report/clock_watch_test.cpp report/security_watch_test.cpp report/election_history_test.cpp report/floor_test.cpp report/log_test.cpp report/metrics_test.cpp
     report/topic_metrics_test.cpp report/step_meter_test.cpp report/story_test.cpp
     report/commit_stall_test.cpp report/disk_outlook_test.cpp report/one_way_links_test.cpp report/slow_syncs_test.cpp
     links/address_book_test.cpp links/hello_check_test.cpp links/id_conflict_test.cpp links/member_names_test.cpp

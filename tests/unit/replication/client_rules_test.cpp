@@ -12,7 +12,7 @@ struct Service {
   explicit Service(state::ProducerLimits limits = {}, bool serves_strangers = false)
       : table(n3, 3, 0, limits) {
     table.serves_strangers = serves_strangers;
-    table.requires_authentication = !serves_strangers;
+    table.floor_level = state::floor_level;
     table.restart();
     table.make_leader({n1, n2});
     settle();
@@ -220,8 +220,8 @@ TEST(ClientRules, P9WhileStrangersAreServedTheProducersOfNobodyAreEverybodys) {
   EXPECT_EQ(s.offset_of(next), 1u);
 }
 
-// No older release can link to a closed leader. A member that was dead for long once kept every program from appending.
-TEST(ClientRules, KV11AnOwnerWaitsForNobodyAtAClosedLeader) {
+// A member that was dead for long once kept every program from appending.
+TEST(ClientRules, KV17AnOwnerWaitsForNoMember) {
   Service s;
   const RequestId request =
       s.table.ask([](Replica& replica, RequestId id) { replica.register_producer(id, "billing"); });
@@ -229,16 +229,6 @@ TEST(ClientRules, KV11AnOwnerWaitsForNobodyAtAClosedLeader) {
   const ProducerId producer = std::get<RegisterDone>(*s.table.answer_to(request)).producer;
   EXPECT_EQ(s.table.replica->decided_state().level(), state::store_level);
   EXPECT_FALSE(s.table.replica->decided_state().producers().knows(producer, ClientName("another")));
-}
-
-TEST(ClientRules, KV11WhileStrangersAreServedAProducerHasNoOwnerThatAMemberMayBeUnableToRead) {
-  Service s({}, true);
-  const RequestId request =
-      s.table.ask([](Replica& replica, RequestId id) { replica.register_producer(id, "billing"); });
-  s.settle();
-  const ProducerId producer = std::get<RegisterDone>(*s.table.answer_to(request)).producer;
-  EXPECT_LT(s.table.replica->decided_state().level(), state::store_level);
-  EXPECT_TRUE(s.table.replica->decided_state().producers().knows(producer, ClientName("")));
 }
 
 TEST(ClientRules, P9AKeyWithANameIsLookedUpWithoutOneOnlyWhileStrangersAreServed) {

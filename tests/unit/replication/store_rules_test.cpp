@@ -78,6 +78,21 @@ TEST_F(StoreRules, KV11TheFirstCommandWaitsForTheLastOldMember) {
   EXPECT_EQ(table.replica->decided_state().level(), 2u);
 }
 
+TEST_F(StoreRules, KV17OnlyALevelAboveTheFloorWaitsForTheMembers) {
+  table.floor_level = state::login_revocations_level;
+  table.restart();
+  table.make_leader({n1, n2});
+  settle();
+  table.replica->on_remembered_levels({{n2, 1}});
+  run(command::Revoke{"sso:ann", {"0a"}});
+  settle();
+  EXPECT_EQ(table.replica->decided_state().level(), state::login_revocations_level);
+  const auto refused = std::get<Refused>(*table.answer_to(run(command::ConfigureGroup{"g", ""})));
+  EXPECT_EQ(refused.code, ErrorCode::version);
+  EXPECT_THAT(refused.reason,
+              testing::AllOf(HasSubstr("needs level 9"), HasSubstr("node 1"), HasSubstr("node 2")));
+}
+
 TEST_F(StoreRules, KV11AnAnnouncedLevelOutweighsRememberedOnesOfWhichTheHighestCounts) {
   tell_level(n1, 2);
   table.replica->on_remembered_levels({{n1, 8}, {n2, 7}, {n3, 1}});
@@ -110,7 +125,7 @@ TEST_F(StoreRules, LI10ALoginsRevocationWaitsForTheLastOlderMemberAndATokensDoes
   for (const auto& command : {revocation, command::Revoke{"sso:ann", {}, false, true}}) {
     const auto refused = std::get<Refused>(*table.answer_to(run(command)));
     EXPECT_EQ(refused.code, ErrorCode::version);
-    EXPECT_THAT(refused.reason, testing::AllOf(HasSubstr("logins can be revoked once"), HasSubstr("node 2")));
+    EXPECT_THAT(refused.reason, testing::AllOf(HasSubstr("needs level 8"), HasSubstr("node 2")));
   }
   tell_level(n2, state::login_revocations_level);
   sequence = 0;

@@ -42,7 +42,7 @@ class Table {
     take();
   }
   void restart();  // from what was synced
-  bool requires_authentication = false;
+  std::uint32_t floor_level = 1;
   bool serves_strangers = false;  // since the last restart
   bool holds_decoding = false;
   void decode();  // what was held

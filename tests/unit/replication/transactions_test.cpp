@@ -474,7 +474,7 @@ TEST_F(Transactions, APartOfABatchIsNoRetryEvenInTheFirstTransactionOfAnEpoch) {
   EXPECT_EQ(std::get<Refused>(produce(client, p0, 1)).code, ErrorCode::sequence_gap);
 }
 
-TEST_F(Transactions, BesideAnOlderMemberOnlyTheLeaderKnowsAChecksum) {
+TEST_F(Transactions, BelowItsLevelTheLogHasNoChecksum) {
   table.replica->on_level(n3, state::batch_checksums_level - 1);
   Client client = start("a", 2);
   client.checksum = 1;
@@ -482,7 +482,6 @@ TEST_F(Transactions, BesideAnOlderMemberOnlyTheLeaderKnowsAChecksum) {
   other.checksum = 2;
   write(client, p0);
   EXPECT_EQ(std::get<Batch>(last_entry->content).groups.at(0).checksum, 0U);
-  EXPECT_EQ(refusal_of_batch(other, p0), reused_sequence);
   EXPECT_FALSE(follower.has_batch_checksums());
   table.restart();
   lead();

@@ -58,7 +58,6 @@ class FakeStore : public StoreService {
   WorkService& workers() override { return *work; }
   bool is_too_old(const state::Store&) const override { return has_moved_on; }
   bool is_ending() const override { return ends; }
-  std::optional<NodeId> member_below(std::uint32_t /*level*/) const override { return outdated; }
   Subscription watch(KeyRange range, std::function<void()> changed) override {
     auto kept = std::make_shared<Watch>(std::move(range), std::move(changed));
     watches.emplace_back(kept);
@@ -82,7 +81,6 @@ class FakeStore : public StoreService {
   Revision told = 1;
   bool ends = false;
   bool is_full = false;
-  std::optional<NodeId> outdated;
   std::optional<ErrorAnswer> error;
   std::optional<Freshness> asked;
   std::optional<Freshness> asked_for_client;

@@ -25,7 +25,6 @@ struct IdleService : Service {
 struct IdleLogs : TopicService {
   const state::Topics& logs() const override { return table; }
   bool is_prepared() const override { return true; }
-  bool can_store_configs() const override { return true; }
   std::uint64_t now_ms() const override { return wall_clock_ms(); }
   service::TopicUsage usage_of(const state::Topic&) const override { return {}; }
   service::NodeRetention node_retention() const override { return {}; }
@@ -39,7 +38,6 @@ struct IdleLogs : TopicService {
   void append(RecordBatch, OnBatchAppended) override {}
   const state::Transactions& transactions() const override { return transaction_table; }
   Index decided() const override { return 0; }
-  std::optional<ErrorAnswer> refuse_transactions() const override { return std::nullopt; }
   void transact(const txn::Request&, OnTransacted) override {}
   void abort_transaction(AbortTransactionRequest, OnDone) override {}
   std::optional<PartitionBounds> span(PartitionId) const override { return PartitionBounds{}; }

@@ -246,22 +246,28 @@ void a_member_that_was_downgraded_while_down_gets_no_entries(const Life& life) {
                    "the member catches up after its upgrade");
 }
 
-// A token's revocation may be the first use of the key-value store (KV11).
-void a_token_is_revoked_while_a_member_is_down(const Life& life) {
-  Shape shape = shape_of(life, 3);
-  shape.requires_authentication = true;
-  Stage stage(shape);
-  const NodeId absent{3};
-  stage.steady_leader(20);
-  for (const NodeId id : stage.cluster.ids()) stage.cluster.crash(id);
-  // The members have run a release that remembers no levels.
-  for (const NodeId id : stage.cluster.ids()) stage.cluster.machine(id).remembered_levels.clear();
-  for (const NodeId id : stage.others(absent)) stage.cluster.start(id);
-  const NodeId leader = stage.next_leader(20);
-  revision_of(stage, leader, group_of_one(1, command::Revoke{"billing", {"0a"}}));
-  const auto of_a_login = group_of_one(2, command::Revoke{"sso:demo", {"0a"}});
-  stage.expect(refusal(answer_to(stage, leader, of_a_login)) == ErrorCode::version,
-               "a higher level still needs the release of every member");
+// All nodes were stopped for an upgrade from below the floor, and one member stays down (KV17).
+void a_member_that_stays_down_holds_up_no_level_of_the_floor(const Life& life) {
+  for (const bool is_remembered : {false, true}) {
+    Shape shape = shape_of(life, 3);
+    shape.floor_level = state::floor_level;
+    Stage stage(shape);
+    const NodeId absent{3};
+    stage.steady_leader(20);
+    for (const NodeId id : stage.cluster.ids()) stage.cluster.crash(id);
+    for (const NodeId id : stage.others(absent)) {
+      auto& remembered = stage.cluster.machine(id).remembered_levels;
+      remembered.clear();
+      if (is_remembered) remembered.push_back({absent, state::store_level - 1});
+      stage.cluster.start(id);
+    }
+    const NodeId leader = stage.next_leader(20);
+    revision_of(stage, leader, group_of_one(1, command::Revoke{"billing", {"0a"}}));
+    revision_of(stage, leader, group_of_one(2, command::Revoke{"sso:demo", {"0a"}}));
+    stage.cluster.start(absent);
+    stage.wait_until([&] { return stage.replica(absent).decided() == stage.replica(leader).decided(); }, 20,
+                     "the member catches up after its upgrade");
+  }
 }
 
 // Returns a member that runs an older release, and whose removal the leader has begun.
@@ -321,56 +327,6 @@ void a_full_store_takes_what_makes_room(const Life& life) {
   revision_of(stage, leader, group_with(sequence, command::Delete{.keys = keys_with_prefix("key")}));
   ++sequence;
   revision_of(stage, leader, fills());
-}
-
-// KV11. A member with an older release would refuse the snapshot, and so could never catch up.
-void a_large_store_waits_until_all_members_take_its_snapshot(const Life& life) {
-  constexpr std::uint64_t value_bytes = 500;
-  Shape shape = shape_of(life, 3);
-  shape.priorities = {{NodeId{1}, 5}, {NodeId{2}, 1}, {NodeId{3}, 0}};
-  shape.store_bytes_max = 12'000;
-  shape.older_store_bytes_max = 4'000;
-  shape.older_state_bytes_max = 6'000;
-  shape.history = {};
-  Stage stage(shape);
-  const NodeId older{3};
-  for (const NodeId id : stage.cluster.ids())
-    stage.cluster.machine(id).level = id == older ? state::store_level : state::logs_level;
-  const NodeId leader = stage.steady_leader(12);
-  stage.expect_leader(NodeId{1});
-  Sequence sequence = 1;
-  const auto write = [&](Sequence key) {
-    std::string value = std::to_string(sequence);
-    value.resize(value_bytes, '.');
-    const Heard heard = answer_to(stage, leader, put(sequence, std::to_string(key), value));
-    if (has_run(heard)) ++sequence;
-    return heard;
-  };
-  const auto fill = [&] {
-    Heard heard = write(sequence);
-    while (has_run(heard) && sequence < 100) heard = write(sequence);
-    return refusal(heard);
-  };
-  const auto level = [&] { return stage.replica(leader).decided_state().level(); };
-  for (int i = 0; i < 12; ++i) stage.expect(has_run(write(0)), "a small store needs no newer release");
-  stage.expect(fill() == ErrorCode::version, "the store does not grow while a member runs an older release");
-  const state::Store small = store_of(stage, leader);
-  stage.expect(small.bytes() <= shape.older_store_bytes_max + key_record_overhead_bytes,
-               "the store stays small");
-  // A compaction goes by the history before its own entry.
-  stage.expect(small.history().bytes() <= 2'000 + 2 * value_bytes, "the history has what the store leaves");
-  revision_of(stage, leader, group_with(sequence++, command::Delete{.keys = one_key("0")}));
-  stage.cluster.crash(older);
-  stage.cluster.machine(older).level = state::logs_level;
-  stage.cluster.start(older);
-  stage.cluster.run_for(rounds(2));
-  stage.expect(has_run(write(0)) && level() == state::store_level,
-               "the level stays while the store is small");
-  stage.expect(fill() == ErrorCode::store_full, "the store grows to its own limit");
-  stage.expect(level() == state::logs_level, "the level was raised for that");
-  stage.expect(store_of(stage, leader).bytes() > 2 * shape.older_store_bytes_max, "the store is large");
-  stage.expect(store_of(stage, leader).history().bytes() > shape.older_state_bytes_max,
-               "and so is its history");
 }
 
 // The disks are slow, so all that is asked here is under way at once.
@@ -463,15 +419,13 @@ std::vector<Scenario> store_scenarios() {
        a_leader_learns_of_an_upgrade_that_it_has_missed},
       {"downgraded-member", "", "a member that was downgraded while the level rose gets no entries",
        a_member_that_was_downgraded_while_down_gets_no_entries},
-      {"first-token-revocation", "", "the first revocation of a token succeeds while a member is down",
-       a_token_is_revoked_while_a_member_is_down},
+      {"floor", "", "a member that stays down after an upgrade holds up no level of the floor",
+       a_member_that_stays_down_holds_up_no_level_of_the_floor},
       {"removed-older-release", "", "a removed member with an older release gets no commands",
        a_removed_member_with_an_older_release_gets_no_commands},
       {"older-candidate", "", "a candidate with an older release gets no commands",
        a_candidate_with_an_older_release_gets_no_commands},
       {"full-store", "", "a full store refuses puts and takes deletions", a_full_store_takes_what_makes_room},
-      {"large-store", "", "the store outgrows the snapshots of older releases only when no member runs one",
-       a_large_store_waits_until_all_members_take_its_snapshot},
       {"store-limit", "", "what is under way counts for the limit of the store as much as it will take",
        the_limit_counts_what_is_under_way},
       {"repeated-without-room", "", "a repeated group of commands is answered though no disk has room",

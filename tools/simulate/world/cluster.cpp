@@ -152,12 +152,10 @@ replication::Options Cluster::options_of(const Machine& machine) const {
   options.snapshot_chunk_bytes = shape.snapshot_chunk_bytes;
   options.history = shape.history;
   options.history.raises_level &= machine.level >= state::deletion_map_level;
-  options.requires_authentication = shape.requires_authentication;
+  options.floor_level = shape.floor_level;
   options.small_entry = shape.small_entry;
   options.waiting_commands_bytes_max = shape.waiting_commands_bytes_max;
   options.store_bytes_max = shape.store_bytes_max;
-  options.older_store_bytes_max = shape.older_store_bytes_max;
-  options.older_state_bytes_max = shape.older_state_bytes_max;
   // A node's segments hold the largest entry many times over. After a long pause a batch could be larger than these small ones.
   if (shape.segment_bytes > 0) options.batch_bytes_max = shape.segment_bytes / 2;
   options.has_archive = machine.bytes && machine.bytes->manifest();

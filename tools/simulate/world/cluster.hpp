@@ -61,15 +61,14 @@ struct Shape {
   std::uint64_t unsynced_bytes_max = std::uint64_t{64} << 20;
   std::size_t snapshot_chunk_bytes = 300;
   std::uint64_t evict_rounds = 0;
-  bool requires_authentication = false;
+  // The floor is lower than a real node's, so that the existing levels can stand for a future one (KV11).
+  std::uint32_t floor_level = 1;
   Ticks demote_after = rounds(300);
   double delay_min = 1;  // units
   double delay_max = 4;
   state::ProducerLimits producer_limits;         // of the replicated table; the same at all nodes
   state::HistoryLimits history{.recent_ms = 0};  // of the store
   std::uint64_t store_bytes_max = std::uint64_t{64} << 20;
-  std::uint64_t older_store_bytes_max = replication::Options{}.older_store_bytes_max;
-  std::uint64_t older_state_bytes_max = replication::Options{}.older_state_bytes_max;
   Cost small_entry = replication::Options{}.small_entry;
   std::uint64_t waiting_commands_bytes_max = replication::Options{}.waiting_commands_bytes_max;
   std::uint64_t segment_bytes = 0;  // of logs in the real format (ByteDisk); 0: disks without bytes

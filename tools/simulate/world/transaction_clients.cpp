@@ -91,7 +91,7 @@ void TransactionClients::check_ends() {
 
 // ---- the steps of a client
 
-// Below this level, only the leader that has appended a batch knows its checksum (KA6).
+// Below this level, the log has no checksums (KA6).
 bool TransactionClients::may_reuse_sequences() const {
   const Machine* leader = cluster_.settled_leader();
   return has_checksums_ && leader != nullptr && leader->replica->decided_state().has_batch_checksums();

@@ -109,8 +109,7 @@ struct CreatableTopic {
     if (auto refusal = check_partition_count(topics, 0, num_partitions)) return *std::move(refusal);
     if (auto refusal = configured.apply_all(configs)) return *std::move(refusal);
     const auto factor = assignments.empty() ? replication_factor : std::ssize(assignments.front().broker_ids);
-    if (factor > 0 && std::cmp_less_equal(factor, bellwether::limits::members_max) &&
-        context.service().logs()->can_store_configs())
+    if (factor > 0 && std::cmp_less_equal(factor, bellwether::limits::members_max))
       configured.configs =
           edit_configs(configured.configs, config_edit(replication_factor_config, std::to_string(factor)));
     change.parts = static_cast<std::uint32_t>(num_partitions);

@@ -88,8 +88,7 @@ FoundCoordinator leader_unless(const RequestContext& context, const ErrorAnswer*
   return {.broker = leader};
 }
 
-// Groups and transactions need their levels, and only this API has an error_message that can name the nodes that
-// are too old. InitProducerId raises the level of transactions.
+// A group's coordinator needs the level of topics first. InitProducerId raises the level of transactions.
 void find_coordinator(const ContextPtr& context, FindCoordinatorRequest decoded) {
   const auto request = std::make_shared<const FindCoordinatorRequest>(std::move(decoded));
   auto respond = [context, request, step = StepName::current()](FoundCoordinator found) {
@@ -105,13 +104,8 @@ void find_coordinator(const ContextPtr& context, FindCoordinatorRequest decoded)
   }
   with_leader(context, [context, request, respond = std::move(respond)](bool is_confirmed) {
     if (!is_confirmed) return respond({Code::coordinator_not_available, std::string(no_leader_text)});
-    service::TopicService& topics = *context->service().logs();
-    if (request->is_for_transactions()) {
-      const auto error = topics.refuse_transactions();
-      if (error) context->warn("cannot use transactions yet: " + error->message);
-      return respond(leader_unless(*context, error ? &*error : nullptr));
-    }
-    topics.prepare([context, respond](const auto& response) {
+    if (request->is_for_transactions()) return respond(leader_unless(*context, nullptr));
+    context->service().logs()->prepare([context, respond](const auto& response) {
       respond(leader_unless(*context, response ? nullptr : &response.error()));
     });
   });

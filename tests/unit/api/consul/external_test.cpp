@@ -104,19 +104,6 @@ TEST_F(ExternalTest, MistakesAreRefusedWhole) {
   EXPECT_EQ(node.keys.store.revision(), 1U);
 }
 
-TEST_F(ExternalTest, NewRecordsWaitForTheUpgradeOfAllMembers) {
-  node.keys.outdated = NodeId{2};
-  EXPECT_THAT(add(db).body, HasSubstr("node 2 runs an older release"));
-  const std::pair<std::string, int> cases[] = {{R"("HTTP":"https://a")", 501},
-                                               {R"("GRPC":"a:1")", 501},
-                                               {R"("HTTP":"http://a","TLSSkipVerify":true)", 200}};
-  for (const auto& [kind, status] : cases) {
-    const std::string check = R"({"Name":"up","Interval":"1s",)" + kind + "}";
-    EXPECT_EQ(put("/v1/agent/check/register", check).status, status);
-    EXPECT_EQ(put("/v1/agent/service/register", R"({"Name":"a","Check":)" + check + "}").status, status);
-  }
-}
-
 TEST_F(ExternalTest, OnlyTheMemberItselfEndsItsMaintenance) {
   put("/v1/agent/service/register", R"({"Name":"db"})");
   EXPECT_EQ(put("/v1/agent/maintenance?enable=true", "").status, 200);

@@ -158,9 +158,6 @@ TEST_F(HostsTest, AnInvalidAnnouncementChangesNothing) {
         many_services(0, catalog::host_services_max + 1), std::string("7")})
     EXPECT_EQ(announce("a", services), 400) << services.substr(0, 100);
   for (const char* name : {"", "node-7", "a%00b", "a/b"}) EXPECT_EQ(announce(name, ""), 400) << name;
-  node.keys.outdated = NodeId{2};
-  EXPECT_EQ(announce("a", ""), 501);
-  EXPECT_THAT(answered->body, HasSubstr("upgrade all members first"));
   EXPECT_EQ(node.keys.store.revision(), 1U);
 }
 

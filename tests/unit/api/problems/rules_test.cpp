@@ -114,7 +114,8 @@ TEST_F(Rules, FewerThanThreeVotersAreTooFewUnlessTheNodeWasAlwaysAlone) {
 
 TEST_F(Rules, FlagsAreComparedAmongTheMembersThatTellThem) {
   vitals_of(2) = {};
-  member(2).version = "other";
+  member(1).version = "0.4.0";
+  member(2).version = "0.3.0";
   EXPECT_EQ(found(), "mixed-versions cluster");
   vitals_of(3).shared_flags = {"store-bytes=1G", "of-a-later-release=1"};
   EXPECT_EQ(found(), "differing-flag store-bytes, mixed-versions cluster");

@@ -111,13 +111,23 @@ TEST(HelloCheck, TurnsAnUnknownVersionAway) {
   EXPECT_EQ(refused(hello), ErrorCode::version);
 }
 
-// KV11: it would stop at the first command.
-TEST(HelloCheck, TurnsAReleaseWithoutTheStoreAwayOnceTheStoreIsUsed) {
+TEST(HelloCheck, TurnsAProgramBelowTheFloorAwayWhateverLevelTheClusterUses) {
   auto hello = fitting_hello();
-  hello.version_min = hello.version_max = 1;
-  EXPECT_FALSE(refusal_of(hello, own_name(), state_after({InitCluster{"owls", "t1", "127.0.0.1:1", 0}})));
-  EXPECT_EQ(refused(hello, state_after({InitCluster{"owls", "t1", "127.0.0.1:1", 0}, RaiseLevel{2}})),
-            ErrorCode::version);
+  hello.version_min = 1;
+  hello.version_max = state::floor_level;
+  EXPECT_FALSE(refusal_of(hello, own_name(), state::State()));
+  hello.version_max = state::floor_level - 1;
+  EXPECT_EQ(refused(hello), ErrorCode::version);
+}
+
+// A program below the floor would otherwise respond, and could say that this member was removed (KV17).
+TEST(HelloCheck, OffersNoVersionBelowTheFloor) { EXPECT_EQ(fitting_hello().version_min, state::floor_level); }
+
+// The member would stop at the first entry that it does not know (KV11).
+TEST(HelloCheck, TurnsAReleaseAwayThatLacksTheLevelOfTheLog) {
+  const auto decided =
+      state_after({InitCluster{"owls", "t1", "127.0.0.1:1", 0}, RaiseLevel{version_max + 1}});
+  EXPECT_EQ(refused(fitting_hello(), decided), ErrorCode::version);
 }
 
 TEST(HelloCheck, TellsARemovedMemberSo) {

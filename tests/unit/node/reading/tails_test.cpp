@@ -446,7 +446,7 @@ TEST_F(TailsTest, AFollowerIsWokenByEachNewMessage) {
 
 TEST_F(TailsTest, ABackupGetsWhatItLacksAsEntries) {
   lead();
-  ask(R"({"type":"backup","after":2,"ballot":{"round":2,"priority":0,"id":1}})");
+  ask(R"({"type":"backup","level":11,"after":2,"ballot":{"round":2,"priority":0,"id":1}})");
   std::vector<std::string> lines;
   while (lines.empty() || !lines.back().ends_with(R"({"type":"done"})")) {
     const auto more = read_lines(1);
@@ -460,9 +460,9 @@ TEST_F(TailsTest, ABackupGetsWhatItLacksAsEntries) {
 
 TEST_F(TailsTest, ABackupOfAnotherHistoryIsRefused) {
   lead();
-  ask(R"({"type":"backup","after":4,"ballot":{"round":7,"priority":0,"id":2}})");
+  ask(R"({"type":"backup","level":11,"after":4,"ballot":{"round":7,"priority":0,"id":2}})");
   EXPECT_THAT(read_lines(1), ElementsAre(HasSubstr(R"("code":"wrong-cluster")")));
-  ask(R"({"type":"backup","after":6,"ballot":{"round":2,"priority":0,"id":1}})");
+  ask(R"({"type":"backup","level":11,"after":6,"ballot":{"round":2,"priority":0,"id":1}})");
   EXPECT_THAT(read_lines(1), ElementsAre(HasSubstr(R"("code":"wrong-cluster")")));
 }
 
