@@ -7,6 +7,7 @@ import pathlib
 import shutil
 import subprocess
 import tarfile
+import time
 import unittest
 from unittest import mock
 
@@ -203,7 +204,8 @@ class Release(ReleaseData, ClusterTest):
 
     def check_restore_from(self, expected, source):
         node = self.cluster.new_node()
-        ctl("restore", source, "--data-dir", node.data)
+        # This machine's date may be earlier than that of the data.
+        ctl("restore", source, "--data-dir", node.data, "--accept-clock")
         node.start("--clusterip", node.address)
         node.id = until(node.leader_id, "the restored node leads")
         self.assertEqual(expected["sha256_of_tail"], hashlib.sha256(self.cluster.ctl("tail").stdout).hexdigest())
@@ -559,6 +561,9 @@ class Release(ReleaseData, ClusterTest):
             self.assertLessEqual(configs.items(), group_configs(kafka, group).items())
             self.assertEqual({(topic, 0): len(queue["unfinished"])}, share_offsets(kafka, group, "lag"))
         self.assertEqual([value.encode()] * queue.get("jobs", 1), consume(leader, topic, "%s"))
+        # On a machine whose date is earlier than that of the data, a delay would last until that date.
+        if int(consume(leader, topic, "%T")[0]) > 1000 * time.time():
+            self.cluster.ctl("group", group, "--config", "share.delivery.delay.ms=0").check_returncode()
         worker = HttpWorker(leader.address, group, topic)
         jobs = worker.take(10)
         self.assertEqual([(offset, value, 1) for offset in queue["unfinished"]],
