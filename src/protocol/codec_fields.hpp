@@ -247,7 +247,7 @@ struct PacketOptions {
   bool takes_body = false;  // other packets are refused if they come with one
   // Of two packets with one "type", this one is meant if the line has this field.
   std::string_view known_by = {};
-  // A packet for which the function returns true has this type instead, so that older releases refuse it.
+  // A packet for which the function returns true has this type instead.
   std::string_view newer_type = {};
   bool (*is_newer)(const Packet&) = nullptr;
 };

@@ -63,7 +63,7 @@ struct MemberReport {
   std::string backup_problem = {};
   // Other files take this much of a disk that is nearly full, if they take more than the node does.
   std::uint64_t foreign_bytes = 0;
-  // These are the member's wall clock, and a checksum of its secrets' marks. Older releases send neither.
+  // These are the member's wall clock, and a checksum of its secrets' marks.
   std::uint64_t clock_ms = 0;
   std::uint64_t secrets = 0;
   // This is a checksum of the file of --logins, or 0 without one.
@@ -107,11 +107,11 @@ struct HeartbeatReply {
   // The sender has decided this entry, and the asker another one in its place (OC8). Such a reply is no heartbeat.
   std::optional<EntryName> other = {};
   std::optional<LogMemory> memory = {};  // for an asker that is in doubt
-  // This is the sender's wall clock (RT22). Older releases send none.
+  // This is the sender's wall clock (RT22).
   std::optional<std::uint64_t> clock_ms = {};
   // The sender has no room for messages, but has its kept space for everything else (S5).
   bool has_kept_space = false;
-  // A log that ends before this entry lacks too many of the sender's bytes to be in sync (E4). Older releases send none.
+  // A log that ends before this entry lacks too many of the sender's bytes to be in sync (E4).
   Index in_sync_from = 0;
 };
 struct Prepare {

@@ -52,15 +52,15 @@ struct Hello {  // the first packet each way on a link between members
   // These are the member's --advertise-outside and --rack, or empty.
   std::string outside_address = {};
   std::string rack = {};
-  // This is what --version prints. Older releases send none.
+  // This is what --version prints.
   std::string release = {};
-  // The sender accepts a second connection for heartbeats. An older release would close the first one for it.
+  // The sender accepts a second connection for heartbeats. A member of 0.3.0 dials none without this flag.
   bool accepts_bypass = false;
   // This is that second connection (consensus.md M6).
   bool is_bypass = false;
-  // Each text is NAME=VALUE, for a flag that has to be the same on all members. Older releases send none.
+  // Each text is NAME=VALUE, for a flag that has to be the same on all members.
   std::vector<std::string> shared_flags = {};
-  // The response to a hello has the levels that its sender knows of other members. Older releases send none.
+  // The response to a hello has the levels that its sender knows of other members.
   std::vector<MemberLevel> levels = {};
 };
 struct Join {
@@ -105,10 +105,10 @@ struct AppendRequest {
   Destination to = {};
   // The messages are one record batch of Kafka's instead, which has room for keys and headers. Its own producer does not count.
   bool is_record_batch = false;
-  // The span that has caused the request (docs/monitoring.md). It is no part of the log, and older releases ignore it.
+  // The span that has caused the request (docs/monitoring.md). It is no part of the log.
   TraceParent trace = {};
 
-  // Such an append has the type `append-to`, because an older release would ignore the fields and store in `messages`.
+  // Such an append has the type `append-to`.
   bool needs_logs() const { return is_record_batch || !to.is_messages(); }
 };
 struct RunRequest {  // from a member whose client changes the store
@@ -338,7 +338,7 @@ struct MemberStatus {
   std::string name;                  // what people call it; empty: the answering node has not heard it yet
   // A heartbeat of the answering node takes so long there and back. It is known while the member answers.
   std::optional<std::uint64_t> round_trip_ms = {};
-  // These two are empty for a member of an older release, and for one that has not been heard yet.
+  // These two are empty for a member that has not been heard yet.
   std::string version = {};
   std::optional<std::uint64_t> free_for_messages_bytes = {};
 };

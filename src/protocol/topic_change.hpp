@@ -22,7 +22,7 @@ struct TopicDefaults {
 
 struct ChangeTopicRequest {
   enum class Action : std::uint8_t {
-    // Changes no topic. The cluster reaches the level for topics and consumer groups, or reports which members are too old for it.
+    // Changes no topic. The cluster reaches the level for topics and consumer groups.
     prepare,
     // Creates the topic unless it exists, as its first message would. `--no-new-logs` refuses that with `no_log`.
     ensure,

@@ -28,7 +28,7 @@ struct Vitals {
     bool does_not_connect = false;
     // See Hello::shared_flags.
     std::vector<std::string> shared_flags = {};
-    // The member's clock is so far ahead of this node's. Older releases do not tell their time.
+    // The member's clock is so far ahead of this node's.
     std::optional<std::int64_t> clock_ahead_ms = {};
     // The member has failed so many times in a row, and has not been stable since.
     std::uint64_t recent_failures = 0;

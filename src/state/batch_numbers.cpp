@@ -60,21 +60,11 @@ BatchNumbers::Judged BatchNumbers::judge(const BatchNumber& number, PartitionId 
   return true;
 }
 
-void BatchNumbers::note_unlogged_checksum(const Group& group) {
-  // The leader may have refused the batch after all.
-  if (judge(group.number, group.part, group.count).verdict != Judged::Verdict::remembered) return;
-  Pair pair = *pairs_.find({table_name_of(group.number), group.part});
-  pair.batches.at(pair.size - 1U).unlogged_checksum = group.checksum;
-  pairs_.put(pair);
-}
-
 // kafkajs and librdkafka give the sequence numbers of a batch whose response was lost to other records.
 bool BatchNumbers::reuses_sequence(const Group& group) const {
   const auto [verdict, placed] = judge(group.number, group.part, group.count);
-  if (verdict == Judged::Verdict::remembered) {
-    const std::uint32_t checksum = placed.checksum != 0 ? placed.checksum : placed.unlogged_checksum;
-    return checksum != 0 && checksum != group.checksum;
-  }
+  if (verdict == Judged::Verdict::remembered)
+    return placed.checksum != 0 && placed.checksum != group.checksum;
   // Nothing proves that any other batch with used numbers is stored, and a transaction can be aborted and retried.
   if (verdict == Judged::Verdict::next || !group.number.is_transactional) return false;
   const std::uint32_t distance = (placed.first + placed.count - group.number.first) % batch_numbers_end;

@@ -36,8 +36,6 @@ struct PlacedBatch {
   Offset offset = 0;
   // This is the checksum that the log has for the batch, or 0.
   std::uint32_t checksum = 0;
-  // See note_unlogged_checksum().
-  std::uint32_t unlogged_checksum = 0;
 };
 
 class BatchNumbers {
@@ -61,9 +59,6 @@ class BatchNumbers {
   bool reuses_sequence(const Group& group) const;
   // Records the batch. Returns false, and changes nothing, unless its verdict is `next`.
   bool place(const Group& group, Index index, Offset offset);
-  // During an upgrade the log cannot have checksums yet, so the leader adds the checksum of the batch that it has just
-  // placed to its own table. It is never encoded, and only reuses_sequence() reads it.
-  void note_unlogged_checksum(const Group& group);
   // Unpins the pairs of a transactional producer. The caller sets `forgets` to drop them if they are of no further use.
   void unpin(std::uint64_t producer, bool forgets);
   std::size_t size() const { return pairs_.size(); }

@@ -40,7 +40,7 @@ constexpr std::uint32_t transactions_level = retention_level;
 constexpr std::uint32_t transaction_details_level = 6;
 // At the same level, a full table of consumer groups or transactional ids evicts from the largest application (LG17).
 constexpr std::uint32_t fair_eviction_level = transaction_details_level;
-// An older leader would take a group of Kafka's consumer protocol for an empty one, and overwrite it.
+// The same level allows groups of Kafka's consumer protocol.
 constexpr std::uint32_t consumer_protocol_level = transaction_details_level;
 // At this level the store remembers where compacted deletions were, and a compaction has a cause (KV16).
 constexpr std::uint32_t deletion_map_level = 7;
@@ -83,7 +83,6 @@ class Tables {
   // offset of the batch's first message. The caller calls close_batch() once the entry exists.
   Offset place_group(const Group& group);
   void place_operation(const txn::Operation& operation);
-  void note_unlogged_checksum(const Group& group) { batch_numbers_.note_unlogged_checksum(group); }
   void close_batch() { ++applied_; }
 
   Index applied() const { return applied_; }
