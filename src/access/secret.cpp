@@ -17,7 +17,6 @@ namespace {
 constexpr std::string_view secret_prefix = "bws1_";
 constexpr std::string_view token_prefix_in_texts = "bwt1_";
 constexpr std::size_t check_bytes = 4;  // of the SHA-256: they find a mistake in copying
-constexpr std::string_view byte_order_mark = "\xef\xbb\xbf";
 
 using Check = std::array<unsigned char, check_bytes>;
 
@@ -80,7 +79,6 @@ std::string line_of(const Secret& secret) {
 }
 
 Result<std::vector<Secret>> read_secrets(std::string_view text) {
-  if (text.starts_with(byte_order_mark)) text.remove_prefix(byte_order_mark.size());
   std::vector<Secret> secrets;
   for (int number = 1; !text.empty(); ++number) {
     const auto end = std::min(text.find('\n'), text.size());

@@ -13,7 +13,6 @@
 #include "api/consul/registration.hpp"
 #include "base/json_bounds.hpp"
 #include "base/printable.hpp"
-#include "settings/config_file.hpp"
 #include "settings/credentials.hpp"
 #include "settings/plain_text.hpp"
 
@@ -106,8 +105,6 @@ std::string why_unknown(const nlohmann::json& service) {
 }
 
 Result<nlohmann::json> parse_service_file(const std::string& path, const std::string& text) try {
-  if (settings::is_utf16(text))
-    return invalid_file(path, "the file is in UTF-16, which Windows also calls Unicode: save it as UTF-8");
   if (excess_of(text, {.depth_max = consul::body_depth_max, .values_max = JsonBounds::any}) !=
       JsonExcess::none)
     return invalid_file(path, "the JSON is nested too deeply");

@@ -1,13 +1,12 @@
 #include "backup/restore_point.hpp"
 
 #include <algorithm>
-#include <array>
-#include <ctime>
 #include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "base/utc_text.hpp"
 #include "protocol/topic_name.hpp"
 
 namespace bellwether::backup {
@@ -33,12 +32,8 @@ std::uint64_t second_after(std::uint64_t time_ms) { return time_ms / 1000 + 1; }
 std::string flags_for(const Moment& moment) {
   const std::string offset = moment.offset ? "--to-offset " + std::to_string(*moment.offset) : "";
   if (!moment.time_ms) return offset.empty() ? "the end of a run" : offset;
-  const auto seconds = static_cast<std::time_t>(second_after(*moment.time_ms));
-  std::tm parts{};
-  ::gmtime_r(&seconds, &parts);
-  std::array<char, 32> time{};
-  std::strftime(time.data(), time.size(), "%Y-%m-%dT%H:%M:%SZ", &parts);
-  return offset + (offset.empty() ? "" : ", or ") + "--to-time " + time.data();
+  return offset + (offset.empty() ? "" : ", or ") + "--to-time " +
+         utc_text(second_after(*moment.time_ms) * 1000, "%Y-%m-%dT%H:%M:%SZ");
 }
 
 // Nothing can be left out of a snapshot, so an earlier limit would bring back what it was to leave out.

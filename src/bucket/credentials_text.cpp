@@ -33,14 +33,6 @@ KeyField field_called(std::string_view spelling) {
   return name == "sessiontoken" || name == "securitytoken" ? &AccessKey::session_token : nullptr;
 }
 
-// PowerShell redirects output as UTF-16. Keys are ASCII, so it is enough to drop the mark and the zero bytes.
-std::string narrowed(std::string_view bytes) {
-  if (bytes.starts_with("\xff\xfe") || bytes.starts_with("\xfe\xff")) bytes.remove_prefix(2);
-  std::string text(bytes);
-  std::erase(text, '\0');
-  return text;
-}
-
 // A separator between double quotes does not count, unless it ends the line.
 Texts split_at(std::string_view text, std::string_view separators) {
   Texts parts;
@@ -160,8 +152,7 @@ Result<AccessKey> checked_key(AccessKey key) {
   return key;
 }
 
-Result<AccessKey> parse_credentials(std::string_view bytes, const std::string& profile) {
-  const std::string whole = narrowed(bytes);
+Result<AccessKey> parse_credentials(std::string_view whole, const std::string& profile) {
   const std::string_view text = settings::trimmed(whole);
   if (const auto json = nlohmann::json::parse(text, nullptr, false, true); json.is_structured()) {
     std::vector<AccessKey> keys;

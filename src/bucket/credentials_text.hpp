@@ -13,7 +13,7 @@ namespace bellwether::bucket {
 
 // Takes JSON, CSV, or lines NAME = VALUE. If the text has sections, `profile` names one. An empty `profile` stands for
 // [default], or for the only section.
-Result<AccessKey> parse_credentials(std::string_view bytes, const std::string& profile);
+Result<AccessKey> parse_credentials(std::string_view whole, const std::string& profile);
 // Fails if a field is missing, or cannot be sent in a header.
 Result<AccessKey> checked_key(AccessKey key);
 

@@ -10,6 +10,7 @@
 
 #include "base/ascii.hpp"
 #include "base/printable.hpp"
+#include "base/utf8.hpp"
 
 namespace bellwether::bucket {
 namespace {
@@ -161,13 +162,13 @@ std::optional<ListingPage> parse_listing(std::string_view xml) {
 
 bool is_error(const transport::HttpResponse& response) {
   if (response.status >= 300) return true;
-  std::string_view body = ascii::trim(response.body, " \t\r\n\xef\xbb\xbf");
+  std::string_view body = ascii::trim(without_utf8_mark(response.body), " \t\r\n");
   if (body.starts_with("<?xml")) body.remove_prefix(std::min(body.find('<', 1), body.size()));
   return body.starts_with("<Error>") || body.starts_with("<Error ");
 }
 
 bool has_form_of(Expected expected, const transport::HttpResponse& response) {
-  const std::string_view body = ascii::trim(response.body, " \t\r\n\xef\xbb\xbf");
+  const std::string_view body = ascii::trim(without_utf8_mark(response.body), " \t\r\n");
   if (expected == Expected::nothing) return body.empty();
   if (expected == Expected::listing) return body.find("ListBucketResult") != std::string_view::npos;
   // An encrypted object begins with random bytes, which may include "<" but are not text for long.

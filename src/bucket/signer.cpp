@@ -3,12 +3,12 @@
 #include <openssl/hmac.h>
 
 #include <array>
-#include <ctime>
 
 #include "access/openssl_types.hpp"
 #include "base/base64.hpp"
 #include "base/hex.hpp"
 #include "base/join.hpp"
+#include "base/utc_text.hpp"
 #include "transport/url.hpp"
 
 namespace bellwether::bucket {
@@ -38,13 +38,7 @@ std::string canonical_query(const S3Request& request) {
   return text;
 }
 
-std::string compact_time(std::uint64_t time_ms) {
-  const auto seconds = static_cast<std::time_t>(time_ms / 1000);
-  std::tm parts{};
-  ::gmtime_r(&seconds, &parts);
-  std::array<char, 32> text{};
-  return {text.data(), std::strftime(text.data(), text.size(), "%Y%m%dT%H%M%SZ", &parts)};
-}
+std::string compact_time(std::uint64_t time_ms) { return utc_text(time_ms, "%Y%m%dT%H%M%SZ"); }
 
 }  // namespace
 

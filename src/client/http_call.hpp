@@ -40,9 +40,6 @@ inline std::string index_of(const HttpAnswer& answer) { return header_of(answer,
 // Returns the line of text in which Consul's calls say why they refuse, or else the status in words.
 std::string reason_of(const HttpAnswer& answer);
 
-// JSON can name only a key for which this is true.
-bool is_utf8(std::string_view text);
-
 // A key, or anything else that becomes a part of a path. A slash stays.
 using transport::percent_encoded;
 std::string path_of_key(std::string_view key);

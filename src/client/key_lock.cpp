@@ -8,7 +8,9 @@
 #include <utility>
 
 #include "base/base64.hpp"
+#include "base/json_text.hpp"
 #include "base/printable.hpp"
+#include "base/utf8.hpp"
 #include "client/http_client.hpp"
 
 namespace bellwether::client {

@@ -3,11 +3,11 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
 #include <cmath>
 #include <cstdio>
-#include <ctime>
 #include <utility>
+
+#include "base/utc_text.hpp"
 
 namespace bellwether::ctl {
 namespace {
@@ -44,12 +44,6 @@ std::string count_of_messages(std::uint64_t count) {
   return std::to_string(count) + (count == 1 ? " message" : " messages");
 }
 
-std::string utc_time_in_words(std::uint64_t ms) {
-  const auto seconds = static_cast<std::time_t>(ms / 1000);
-  std::tm parts{};
-  gmtime_r(&seconds, &parts);
-  std::array<char, 32> text{};
-  return {text.data(), std::strftime(text.data(), text.size(), "%Y-%m-%d %H:%M:%S UTC", &parts)};
-}
+std::string utc_time_in_words(std::uint64_t ms) { return utc_text(ms, "%Y-%m-%d %H:%M:%S UTC"); }
 
 }  // namespace bellwether::ctl

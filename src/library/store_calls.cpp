@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/printable.hpp"
+#include "base/utf8.hpp"
 #include "protocol/key_range.hpp"
 
 namespace bellwether::library {
@@ -17,7 +18,7 @@ std::optional<ClientError> refuse_name(std::string_view noun, std::string_view t
                    std::to_string(name_bytes_max) + " at most");
   if (is_own_key(text))
     return invalid(printable(text) + " begins with a zero byte, as only the cluster's own do");
-  if (!client::is_utf8(text))
+  if (!is_utf8(text))
     return invalid(printable(text) + " is not UTF-8 text: write such bytes as hexadecimal digits");
   return std::nullopt;
 }

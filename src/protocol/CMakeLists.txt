@@ -5,7 +5,7 @@ bellwether_layer(protocol
   DEPENDS base)
 bellwether_layer(codec
   SOURCES codec.cpp codec_answers.cpp codec_hot.cpp codec_links.cpp codec_messages.cpp codec_requests.cpp
-          frame.cpp json_reader.cpp json_text.cpp json_writer.cpp plain_json.cpp
+          frame.cpp json_reader.cpp json_writer.cpp plain_json.cpp
   DEPENDS protocol base
   LIBRARIES bellwether_json)
 

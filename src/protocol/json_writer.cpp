@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "base/assert.hpp"
-#include "protocol/json_text.hpp"
+#include "base/json_text.hpp"
 
 namespace bellwether {
 namespace {

@@ -1,12 +1,11 @@
 #include "protocol/plain_json.hpp"
 
-#include <array>
-#include <ctime>
 #include <nlohmann/json.hpp>
 
 #include "base/base64.hpp"
+#include "base/json_text.hpp"
+#include "base/utc_text.hpp"
 #include "protocol/codec.hpp"
-#include "protocol/json_text.hpp"
 
 namespace bellwether {
 namespace {
@@ -45,13 +44,8 @@ void add_content(std::string& text, const LogMessage& message) {
 }  // namespace
 
 std::string rfc3339(std::uint64_t time_ms) {
-  const auto seconds = static_cast<std::time_t>(time_ms / 1000);
-  std::tm parts{};
-  gmtime_r(&seconds, &parts);
-  std::array<char, 32> date{};
-  std::strftime(date.data(), date.size(), "%Y-%m-%dT%H:%M:%S", &parts);
   const std::string thousandths = std::to_string(1000 + time_ms % 1000).substr(1);
-  return std::string(date.data()) + "." + thousandths + "Z";
+  return utc_text(time_ms, "%Y-%m-%dT%H:%M:%S") + "." + thousandths + "Z";
 }
 
 std::string json_of(const Packet& answer) {

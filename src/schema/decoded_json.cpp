@@ -10,7 +10,7 @@
 
 #include "base/base64.hpp"
 #include "base/hex.hpp"
-#include "base/printable.hpp"
+#include "base/utf8.hpp"
 #include "schema/limits.hpp"
 
 namespace bellwether::schema {
@@ -37,7 +37,7 @@ std::size_t append_escaped_character(std::string& json, std::string_view text) {
   constexpr std::string_view with_short_escape = "\"\\\n\r\t";
   const std::size_t length = utf8_length(text);
   if (length == 0) {
-    json += "\xEF\xBF\xBD";
+    json += replacement_character;
     return 1;
   }
   const auto last = static_cast<std::uint8_t>(text[length - 1]);

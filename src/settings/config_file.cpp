@@ -6,7 +6,8 @@
 #include <system_error>
 #include <utility>
 
-#include "protocol/json_text.hpp"
+#include "base/file_text.hpp"
+#include "base/utf8.hpp"
 #include "settings/plain_text.hpp"
 
 namespace bellwether::settings {
@@ -18,7 +19,7 @@ tl::unexpected<Error> bad_file(const std::string& place, const std::string& why)
   return failure(std::errc::invalid_argument, place + ": " + why);
 }
 
-Result<std::string> read_bytes(const std::string& path) {
+Result<std::string> read_text(const std::string& path) {
   std::ifstream file(path, std::ios::binary);
   if (file) file.peek();  // a directory can be opened, but not read
   if (!file.is_open() || file.bad())
@@ -28,12 +29,8 @@ Result<std::string> read_bytes(const std::string& path) {
   bytes.resize(static_cast<std::size_t>(file.gcount()));
   if (bytes.size() > file_bytes_max)
     return bad_file(path, "is longer than 1 MiB, so it is not a configuration file");
-  return bytes;
-}
-
-bool is_utf8(std::string_view text) {
-  std::string unused;
-  return append_json_text(unused, text);
+  auto text = text_of_file(std::move(bytes));
+  return text ? std::move(text) : bad_file(path, text.error().what);
 }
 
 // Lines end with LF, CR LF, or CR alone.
@@ -78,21 +75,14 @@ Result<FileLine> parse_line(std::string_view line, const std::string& place) {
 
 }  // namespace
 
-// Every second byte of plain letters in UTF-16 is zero, with a byte order mark in front or without.
-bool is_utf16(std::string_view bytes) {
-  if (bytes.starts_with("\xff\xfe") || bytes.starts_with("\xfe\xff")) return true;
-  return bytes.size() >= 2 && (bytes[0] == '\0') != (bytes[1] == '\0');
-}
-
 Result<std::vector<FileLine>> read_config_file(const std::string& path) {
-  const auto bytes = read_bytes(path);
-  if (!bytes) return tl::unexpected(bytes.error());
-  if (is_utf16(*bytes))
-    return bad_file(path, "is in UTF-16, which Windows also calls Unicode: save it as UTF-8");
-  if (bytes->find('\0') != bytes->npos) return bad_file(path, "is not text: it contains zero bytes");
+  const auto whole = read_text(path);
+  if (!whole) return tl::unexpected(whole.error());
+  if (whole->find('\0') != whole->npos)
+    return bad_file(path, "is not text, since it contains zero bytes: save it as UTF-8");
   std::vector<FileLine> lines;
   int number = 0;
-  for (const std::string_view raw : lines_of(*bytes)) {
+  for (const std::string_view raw : lines_of(*whole)) {
     const std::string place = path + " line " + std::to_string(++number);
     const std::string_view text = trimmed(raw);
     if (text.empty() || text.front() == '#' || text.front() == ';') continue;

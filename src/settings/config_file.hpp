@@ -20,9 +20,6 @@ struct FileLine {
   std::string place;  // "node.conf line 3"
 };
 
-// Returns true if a file that should begin with plain letters is encoded in UTF-16.
-bool is_utf16(std::string_view bytes);
-
 Result<std::vector<FileLine>> read_config_file(const std::string& path);
 
 }  // namespace bellwether::settings

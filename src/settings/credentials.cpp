@@ -14,6 +14,7 @@
 #include <utility>
 
 #include "access/login_name.hpp"
+#include "base/file_text.hpp"
 #include "base/journal.hpp"
 #include "settings/data_owner.hpp"
 #include "settings/login_files.hpp"
@@ -158,16 +159,22 @@ Result<std::string> read_start_of_file(const std::string& path, std::size_t byte
   return text;
 }
 
+Result<std::string> text_in(const std::string& path, std::string bytes) {
+  auto text = text_of_file(std::move(bytes));
+  return text ? std::move(text) : bad_credentials(path + " " + text.error().what);
+}
+
 }  // namespace
 
 Result<std::string> read_small_file(const std::string& path, std::size_t bytes_max) {
-  auto text = read_start_of_file(path, bytes_max + 1);
-  if (!text || text->size() <= bytes_max) return text;
+  auto bytes = read_start_of_file(path, bytes_max + 1);
+  if (!bytes) return bytes;
+  if (bytes->size() <= bytes_max) return text_in(path, *std::move(bytes));
   return bad_credentials(path + " has more than " + std::to_string(bytes_max) + " bytes");
 }
 
 Result<void> with_file(const std::string& path, const std::function<Result<void>(std::string_view)>& use) {
-  auto text = read_start_of_file(path, credential_file_bytes_max);
+  auto text = read_start_of_file(path, credential_file_bytes_max).and_then(std::bind_front(text_in, path));
   if (!text) return tl::unexpected(text.error());
   const Result<void> used = use(*text);
   OPENSSL_cleanse(text->data(), text->size());

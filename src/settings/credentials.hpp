@@ -18,6 +18,7 @@ namespace bellwether::settings {
 
 // Calls `use` with the file's text, and then erases that from memory. An error of `use` follows the file's name.
 Result<void> with_file(const std::string& path, const std::function<Result<void>(std::string_view)>& use);
+// Returns the file's text (base/file_text.hpp).
 // Errors: the file cannot be read, or is larger. The message begins with its path.
 Result<std::string> read_small_file(const std::string& path, std::size_t bytes_max);
 // Returns the path that a flag names. `kind` is what the file should hold, which people may give instead of a path.

@@ -13,21 +13,14 @@
 #include "access/login_name.hpp"
 #include "access/token.hpp"
 #include "base/ascii.hpp"
+#include "base/utf8.hpp"
 #include "settings/plain_text.hpp"
 
 namespace bellwether::settings {
 namespace {
 
-constexpr std::string_view utf8_byte_order_mark = "\ufeff";
-constexpr const char* utf16_advice = "is encoded in UTF-16: save it as UTF-8";
-
 tl::unexpected<Error> bad_content(std::string why) {
   return failure(std::errc::invalid_argument, std::move(why));
-}
-
-// Windows PowerShell writes UTF-16 when it redirects a program's output.
-bool begins_as_utf16(std::string_view text) {
-  return text.starts_with("\xff\xfe") || text.starts_with("\xfe\xff");
 }
 
 bool is_letter_of_jwt(char c) { return ascii::is_alphanumeric(c) || c == '-' || c == '_' || c == '.'; }
@@ -57,7 +50,6 @@ std::optional<access::Mark> mark_if_authority(X509& certificate) {
 }  // namespace
 
 Result<std::string_view> token_in_file(std::string_view text) {
-  if (begins_as_utf16(text)) return bad_content(utf16_advice);
   const std::string_view token = unquoted(text);
   if (access::is_jwt(token)) return well_formed_jwt(token);
   if (access::mark_in(token)) return token;
@@ -69,11 +61,10 @@ Result<std::string_view> token_in_file(std::string_view text) {
 }
 
 Result<std::vector<access::Mark>> authorities_in_file(std::string_view text) {
-  if (begins_as_utf16(text)) return bad_content(utf16_advice);
   // Files that were concatenated may each have had a byte order mark, which would hide their first line.
   std::string pem(text);
-  for (std::size_t at = 0; (at = pem.find(utf8_byte_order_mark, at)) != std::string::npos;)
-    pem.erase(at, utf8_byte_order_mark.size());
+  for (std::size_t at = 0; (at = pem.find(utf8_mark, at)) != std::string::npos;)
+    pem.erase(at, utf8_mark.size());
   const std::unique_ptr<BIO, access::Freed<BIO_free_all>> input(
       access::made(BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size()))));
   const auto no_passphrase = [](char*, int, int, void*) { return -1; };

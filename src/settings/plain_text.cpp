@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "access/secret.hpp"
+#include "base/utf8.hpp"
 
 namespace bellwether::settings {
 namespace {
@@ -12,7 +13,7 @@ namespace {
 using std::string_view_literals::operator""sv;
 
 // The last ones are a no-break space, a narrow one, one without a width, and a byte order mark, in UTF-8.
-constexpr std::array blanks{" "sv, "\t"sv, "\r"sv, "\n"sv, "\u00a0"sv, "\u202f"sv, "\u200b"sv, "\ufeff"sv};
+constexpr std::array blanks{" "sv, "\t"sv, "\r"sv, "\n"sv, "\u00a0"sv, "\u202f"sv, "\u200b"sv, utf8_mark};
 
 constexpr std::array quote_pairs{std::pair{"\""sv, "\""sv}, std::pair{"'"sv, "'"sv}, std::pair{"“"sv, "”"sv},
                                  std::pair{"„"sv, "“"sv}, std::pair{"‘"sv, "’"sv}};

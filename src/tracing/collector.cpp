@@ -5,6 +5,7 @@
 #include <fstream>
 #include <utility>
 
+#include "base/file_text.hpp"
 #include "settings/address.hpp"
 #include "settings/plain_text.hpp"
 
@@ -69,7 +70,8 @@ Result<std::string> read_headers_file(const std::string& path) {
   text.resize(static_cast<std::size_t>(file.gcount()));
   if (text.size() > headers_file_bytes_max)
     return bad_collector("the file has more than 16 KiB: name one with a few lines NAME: VALUE");
-  return read_headers(text);
+  const auto lines = text_of_file(std::move(text));
+  return lines ? read_headers(*lines) : bad_collector("the file " + lines.error().what);
 }
 
 }  // namespace bellwether::tracing

@@ -1,13 +1,13 @@
 #include "transport/proxy.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <initializer_list>
 #include <sstream>
 #include <utility>
 
 #include "base/ascii.hpp"
 #include "base/base64.hpp"
+#include "base/percent.hpp"
 #include "transport/network.hpp"
 
 namespace bellwether::transport {
@@ -53,14 +53,7 @@ bool is_exempt_from_proxy(const HostAndPort& server, const Variables& variables)
 }
 
 std::string decoded_user(std::string_view text) {
-  std::string decoded;
-  while (!text.empty()) {
-    unsigned char byte = 0;
-    const bool is_escape = text.size() >= 3 && text[0] == '%' &&
-                           std::from_chars(text.data() + 1, text.data() + 3, byte, 16).ptr == text.data() + 3;
-    decoded += is_escape ? static_cast<char>(byte) : text[0];
-    text.remove_prefix(is_escape ? 3 : 1);
-  }
+  const std::string decoded = percent_decoded(text);
   return decoded.find(':') == std::string::npos ? decoded + ':' : decoded;
 }
 

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "base/assert.hpp"
-#include "base/printable.hpp"
+#include "base/utf8.hpp"
 #include "input.hpp"
 #include "schema/json/parse.hpp"
 #include "schema/limits.hpp"

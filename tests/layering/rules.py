@@ -78,12 +78,11 @@ MAY_INCLUDE["server"] = {"agent", "node", *INSIDE_NODE, *FRONT_ENDS}
 # SegmentedLog, which connects all of them, has the highest.
 STORAGE_RANKS = {"files": -3, "format": -2, "archive": -1, "cleaner": 1}
 
-# Where a file sees more than its layer may: the codec's writer of JSON and its check of UTF-8, the check that keeps simulated
-# clusters apart, files in memory, and the saved login.
+# Where a file sees more than its layer may: the codec's writer of JSON, the check that keeps simulated clusters apart,
+# files in memory, and the saved login.
 EXTRA = {("src/api/consul/*", "protocol/json_writer.hpp"), ("src/api/http/*", "protocol/json_writer.hpp"),
          ("src/api/problems/*", "protocol/json_writer.hpp"), ("src/api/registry/*", "protocol/json_writer.hpp"),
-         ("src/tracing/otlp.cpp", "protocol/json_writer.hpp"), ("src/api/consul/key_line.cpp", "protocol/json_text.hpp"),
-         ("src/settings/config_file.cpp", "protocol/json_text.hpp"), ("tools/simulate/*", "node/links/hello_check.hpp"),
+         ("src/tracing/otlp.cpp", "protocol/json_writer.hpp"), ("tools/simulate/*", "node/links/hello_check.hpp"),
          ("tools/simulate/world/*", "memory_folder.hpp"), ("tools/micro_bench/log_cases.cpp", "memory_folder.hpp"),
          ("tools/bench/main.cpp", "ctl/access/login_renewal.hpp")}
 

@@ -12,6 +12,7 @@
 #include "api/consul/registration.hpp"
 #include "api/http/cross_site.hpp"
 #include "api/http/query_names.hpp"
+#include "base/percent.hpp"
 #include "base/wall_clock.hpp"
 #include "settings/plain_text.hpp"
 
@@ -91,7 +92,7 @@ void AgentCalls::answer(const http::Request& request, const http::Target& target
   }
   if (request.body().size() > body_bytes_max)
     return done(refuse(413, "the body has more than " + std::to_string(body_bytes_max) + " bytes"));
-  const std::string id = http::decoded(target.path.substr(verbs_path.size() + verb.path.size()));
+  const std::string id = percent_decoded(target.path.substr(verbs_path.size() + verb.path.size()));
   const service::GrantPtr& grant = request.grant;
   const std::string no_check = "Unknown check ID \"" + id + "\": there is no TTL check with this id";
   if (verb.path == "agent/service/register") {

@@ -12,6 +12,7 @@
 #include "api/consul/service_json.hpp"
 #include "api/http/query_names.hpp"
 #include "base/checksum.hpp"
+#include "base/percent.hpp"
 
 namespace bellwether::consul {
 namespace {
@@ -25,7 +26,7 @@ using Reads = View::Reads;
 // Returns what follows `front`, decoded, or nullopt if the text begins with something else.
 std::optional<std::string> behind(std::string_view text, std::string_view front) {
   if (!text.starts_with(front) || text.size() == front.size()) return std::nullopt;
-  return http::decoded(text.substr(front.size()));
+  return percent_decoded(text.substr(front.size()));
 }
 
 std::vector<std::string> values_of(std::string_view query, std::string_view name) {

@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
-#include "api/http/query_names.hpp"
 #include "api/http/request.hpp"
 #include "base/base64.hpp"
+#include "base/percent.hpp"
 #include "settings/plain_text.hpp"
 
 namespace bellwether::consul {
@@ -21,7 +21,7 @@ void add_basic_authorization(catalog::NamedTexts& headers, std::string user_info
   };
   if (std::ranges::any_of(headers, is_authorization)) return;
   if (user_info.find(':') == std::string::npos) user_info += ':';
-  headers.emplace_back("Authorization", "Basic " + to_base64(http::decoded(user_info)));
+  headers.emplace_back("Authorization", "Basic " + to_base64(percent_decoded(user_info)));
 }
 
 }  // namespace

@@ -10,6 +10,7 @@
 #include "api/consul/kv_query.hpp"
 #include "api/consul/registration.hpp"
 #include "api/http/query_names.hpp"
+#include "base/percent.hpp"
 #include "base/printable.hpp"
 
 namespace bellwether::consul {
@@ -34,7 +35,7 @@ void HostCalls::answer(const http::Request& request, const http::Target& target,
     refusal.allowed = "PUT, DELETE";
     return done(std::move(refusal));
   }
-  const std::string name = http::decoded(target.path.substr(path_prefix.size()));
+  const std::string name = percent_decoded(target.path.substr(path_prefix.size()));
   if (std::string why = why_no_host_name(name); !why.empty()) return done(refuse(400, std::move(why)));
   if (const auto denial = service::refuse(request.grant, service::OfHost{name}))
     return done(answer_error(*denial, request.grant));

@@ -3,7 +3,7 @@
 #include <string_view>
 
 #include "base/base64.hpp"
-#include "protocol/json_text.hpp"
+#include "base/json_text.hpp"
 
 namespace bellwether::consul {
 namespace {

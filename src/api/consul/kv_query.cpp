@@ -5,6 +5,7 @@
 
 #include "api/http/query_names.hpp"
 #include "base/parse_integer.hpp"
+#include "base/percent.hpp"
 #include "protocol/key_range.hpp"
 #include "settings/amount.hpp"
 
@@ -36,7 +37,7 @@ http::Response refuse_filter() {
 std::string parameter(std::string_view query, std::string_view name) {
   std::string value(http::query_value(query, name).value_or(""));
   std::ranges::replace(value, '+', ' ');
-  return http::decoded(value);
+  return percent_decoded(value);
 }
 
 std::variant<Waiting, http::Response> read_waiting(std::string_view query) {
@@ -52,7 +53,7 @@ std::variant<Waiting, http::Response> read_waiting(std::string_view query) {
   }
   read.wait = usual_wait;
   if (const auto wait = value("wait"); wait && !wait->empty()) {
-    const auto duration = duration_in(http::decoded(*wait));
+    const auto duration = duration_in(percent_decoded(*wait));
     if (!duration) return refuse(400, "Invalid wait time");
     if (duration->count() > 0) read.wait = std::min<std::chrono::nanoseconds>(*duration, wait_max);
   }
@@ -67,7 +68,7 @@ std::variant<KvQuery, http::Response> read_kv_query(std::string_view path, std::
   if (!parameter(query, "filter").empty()) return refuse_filter();
   KvQuery read;
   read.waiting = std::get<Waiting>(waiting);
-  read.key = http::decoded(path.substr(path_of_keys.size()));
+  read.key = percent_decoded(path.substr(path_of_keys.size()));
   if (is_own_key(read.key)) return refuse(400, "a key cannot begin with a zero byte");
   read.recurse = is_set("recurse");
   read.keys = is_set("keys");
@@ -77,12 +78,12 @@ std::variant<KvQuery, http::Response> read_kv_query(std::string_view path, std::
   if (const auto flags = value("flags")) {
     const auto number = parse_integer<std::uint64_t>(*flags);
     if (!number)
-      return refuse(400, "Invalid flags: '" + http::decoded(*flags) + "' is not a number from 0 to 2^64-1");
+      return refuse(400, "Invalid flags: '" + percent_decoded(*flags) + "' is not a number from 0 to 2^64-1");
     read.flags = *number;
   }
   if (const auto cas = value("cas")) {
     const auto number = parse_integer<std::uint64_t>(*cas);
-    if (!number) return refuse(400, "Invalid cas: '" + http::decoded(*cas) + "' is not an index");
+    if (!number) return refuse(400, "Invalid cas: '" + percent_decoded(*cas) + "' is not an index");
     read.cas = *number;
   }
   for (const auto& [name, session] :
@@ -92,7 +93,7 @@ std::variant<KvQuery, http::Response> read_kv_query(std::string_view path, std::
     *session = session_id_in(*text);
     // A text that is no session id holds no key, so its release is answered with `false`.
     if (!*session && session == &read.release) *session = no_session;
-    if (!*session) return refuse(500, "invalid session \"" + http::decoded(*text) + "\"");
+    if (!*session) return refuse(500, "invalid session \"" + percent_decoded(*text) + "\"");
   }
   if (is_set("cas") + is_set("acquire") + is_set("release") > 1)
     return refuse(400, "Conflicting flags: only one of cas, acquire and release can be given");

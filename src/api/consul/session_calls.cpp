@@ -16,7 +16,7 @@
 #include "api/consul/nodes.hpp"
 #include "api/consul/reading.hpp"
 #include "api/consul/registration.hpp"
-#include "api/http/query_names.hpp"
+#include "base/percent.hpp"
 #include "base/random_name.hpp"
 #include "settings/amount.hpp"
 
@@ -143,7 +143,7 @@ class SessionQuestion : public Question {
       if (const Session* session = id ? sessions.find(*id) : nullptr) add(*session);
       return found;
     }
-    const std::string node = http::decoded(call_.substr(call_.find('/') + 1));
+    const std::string node = percent_decoded(call_.substr(call_.find('/') + 1));
     const NodeId host = catalog::external_id_of(node);
     sessions.visit_sessions([&](const Session& session) {
       if (call_ == "list" || session.node == host || http::is_same_word(node, name_of_node(session.node)))

@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "base/printable.hpp"
+#include "base/json_text.hpp"
 #include "protocol/limits.hpp"
 
 namespace bellwether::etcd {

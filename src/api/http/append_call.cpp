@@ -20,6 +20,7 @@
 #include "api/http/record_lines.hpp"
 #include "api/http/topics/topic_bodies.hpp"
 #include "api/http/topics/topic_call.hpp"
+#include "base/percent.hpp"
 #include "protocol/entry_fields.hpp"
 #include "protocol/limits.hpp"
 #include "records/builder.hpp"
@@ -71,7 +72,7 @@ std::optional<Refusal> read_key(const Request& request, AppendRequest& append) {
 
 std::optional<Refusal> read_lock(const Request& request, AppendRequest& append) {
   if (!request.has("bellwether-lock") && !request.has("bellwether-session")) return std::nullopt;
-  const std::string key = decoded(request.header("bellwether-lock"));
+  const std::string key = percent_decoded(request.header("bellwether-lock"));
   const auto session = session_id_in(request.header("bellwether-session"));
   if (key.empty() || !session) {
     return refuse(
@@ -85,7 +86,7 @@ std::optional<Refusal> read_lock(const Request& request, AppendRequest& append) 
 
 std::optional<std::string> message_key_of(const Request& request) {
   const auto key = query_value(target_of(request).query, "key");
-  return key ? std::optional(decoded(*key)) : std::nullopt;
+  return key ? std::optional(percent_decoded(*key)) : std::nullopt;
 }
 
 std::optional<Refusal> read_destination(const Request& request, Destination& to) {

@@ -12,6 +12,7 @@
 
 #include "api/http/query_names.hpp"
 #include "api/http/topics/group_bodies.hpp"
+#include "base/percent.hpp"
 #include "settings/place_in_log.hpp"
 
 namespace bellwether::http {
@@ -56,8 +57,8 @@ std::optional<Refusal> read_place(std::string_view query, std::uint64_t now_ms, 
                   "send one of them, not both");
   }
   if (!place && !since) return std::nullopt;
-  const auto read =
-      place ? settings::read_from(decoded(*place)) : read_since(with_blanks(decoded(*since)), now_ms);
+  const auto read = place ? settings::read_from(percent_decoded(*place))
+                          : read_since(with_blanks(percent_decoded(*since)), now_ms);
   if (!read && place) return wrong(name, "an offset, -10 for the last ten messages, earliest or latest");
   if (!read) return wrong("since", "a time, 2026-12-18T10:00Z, or how long ago it was, 10m");
   from = *read;
@@ -108,7 +109,8 @@ std::optional<Refusal> read_place_in_parts(std::string_view query, std::uint64_t
     auto name = reader_name_in(*reader);
     if (!name) return name.error();
     read.reader = *std::move(name);
-  } else if (const std::string list = decoded(from.value_or("")); list.find(',') != std::string::npos) {
+  } else if (const std::string list = percent_decoded(from.value_or(""));
+             list.find(',') != std::string::npos) {
     read.offsets = offsets_in(list, number_of);
     if (read.offsets.empty()) return wrong(from_name, "an offset for each partition, as in 18,5,0");
   } else if (places > 0) {
@@ -131,10 +133,10 @@ std::optional<Refusal> go_on_behind(std::string_view event_id, ReadRequest& read
 }
 
 std::optional<Refusal> read_selection(std::string_view query, ReadRequest& read, Selection& selection) {
-  if (const auto key = query_value(query, "key")) selection.key = decoded(*key);
-  if (const auto text = query_value(query, "contains")) selection.contains = decoded(*text);
+  if (const auto key = query_value(query, "key")) selection.key = percent_decoded(*key);
+  if (const auto text = query_value(query, "contains")) selection.contains = percent_decoded(*text);
   if (const auto list = query_value(query, "before")) {
-    read.before = selection.before = offsets_in(decoded(*list), number_of);
+    read.before = selection.before = offsets_in(percent_decoded(*list), number_of);
     if (read.before.empty() || read.follow)
       return wrong("before", "an offset for each partition, as in 18,5,0, and without follow");
   }

@@ -7,6 +7,7 @@
 #include "api/http/limits.hpp"
 #include "api/http/query_names.hpp"
 #include "base/base64.hpp"
+#include "base/percent.hpp"
 #include "service/rights.hpp"
 
 namespace bellwether::http {
@@ -64,7 +65,7 @@ std::string token_of(const Request& request, bool is_of_front_end) {
   if (request.has("authorization")) return token_of_authorization(request.header("authorization"));
   if (request.has("x-consul-token")) return std::string(request.header("x-consul-token"));
   if (!is_of_front_end) return {};
-  return decoded(query_value(target_of(request).query, "token").value_or(std::string_view()));
+  return percent_decoded(query_value(target_of(request).query, "token").value_or(std::string_view()));
 }
 
 Permission::Permission(std::shared_ptr<const access::Keyring> keyring, const transport::Standing& standing)

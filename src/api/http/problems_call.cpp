@@ -3,6 +3,7 @@
 #include "api/http/calls.hpp"
 #include "api/http/query_names.hpp"
 #include "api/http/topics/topic_call.hpp"
+#include "base/percent.hpp"
 #include "base/printable.hpp"
 #include "settings/amount.hpp"
 
@@ -10,7 +11,7 @@ namespace bellwether::http {
 namespace {
 
 std::string decoded_parameter(const TopicCall::Ptr& call, const char* name) {
-  return decoded(query_value(target_of(call->request()).query, name).value_or(""));
+  return percent_decoded(query_value(target_of(call->request()).query, name).value_or(""));
 }
 
 void respond_with_problems(const TopicCall::Ptr& call) {

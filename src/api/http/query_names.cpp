@@ -46,17 +46,6 @@ std::optional<std::string_view> query_value(std::string_view query, std::string_
   return found;
 }
 
-std::string decoded(std::string_view value) {
-  std::string text;
-  for (std::size_t at = 0; at < value.size(); ++at) {
-    const bool has_two = value[at] == '%' && value.size() - at > 2;
-    const auto byte = has_two ? parse_integer<unsigned>(value.substr(at + 1, 2), 16) : std::nullopt;
-    text += byte ? static_cast<char>(*byte) : value[at];
-    if (byte) at += 2;
-  }
-  return text;
-}
-
 std::optional<std::uint64_t> number_of(std::string_view value) { return parse_integer<std::uint64_t>(value); }
 
 std::optional<bool> flag_of(std::string_view value) {

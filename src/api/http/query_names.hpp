@@ -15,9 +15,6 @@ namespace bellwether::http {
 // Returns the value behind `name=` as it was sent, an empty one if the name has no =, or nullopt if `query` lacks the name.
 std::optional<std::string_view> query_value(std::string_view query, std::string_view name);
 
-// Returns the value with each %XX replaced by the byte that it stands for. A % without two hexadecimal digits behind it stays.
-std::string decoded(std::string_view value);
-
 // Return nullopt for a value that is no whole number, or is none of true, false, 1, 0 and nothing, which is true.
 std::optional<std::uint64_t> number_of(std::string_view value);
 std::optional<bool> flag_of(std::string_view value);

@@ -2,13 +2,13 @@
 
 #include <array>
 #include <cstdio>
-#include <ctime>
 #include <utility>
 #include <variant>
 
 #include "api/http/content_coding.hpp"
 #include "api/http/gzip.hpp"
 #include "api/http/limits.hpp"
+#include "base/utc_text.hpp"
 #include "protocol/plain_json.hpp"
 
 namespace bellwether::http {
@@ -69,15 +69,11 @@ std::string_view reason_of(int status) {
 
 // Each thread makes the text once a second, and not for every answer.
 std::string_view date_of(std::uint64_t now_ms) {
-  thread_local std::time_t made_for = -1;
-  thread_local std::array<char, 64> text{};
-  const auto seconds = static_cast<std::time_t>(now_ms / 1000);
-  if (std::exchange(made_for, seconds) != seconds) {
-    std::tm parts{};
-    gmtime_r(&seconds, &parts);
-    std::strftime(text.data(), text.size(), "%a, %d %b %Y %H:%M:%S GMT", &parts);
-  }
-  return text.data();
+  thread_local std::uint64_t made_for = UINT64_MAX;
+  thread_local std::string text;
+  if (const std::uint64_t seconds = now_ms / 1000; std::exchange(made_for, seconds) != seconds)
+    text = utc_text(now_ms, "%a, %d %b %Y %H:%M:%S GMT");
+  return text;
 }
 
 void add(std::string& head, std::string_view name, std::string_view value) {

@@ -11,6 +11,7 @@
 #include "api/http/calls.hpp"
 #include "api/http/query_names.hpp"
 #include "api/http/topics/topic_call.hpp"
+#include "base/percent.hpp"
 #include "base/printable.hpp"
 #include "base/wall_clock.hpp"
 #include "protocol/json_writer.hpp"
@@ -105,7 +106,7 @@ void begin_to_list_transactions(const TopicCall::Ptr& call) {
   const std::string_view query = target_of(call->request()).query;
   if (const auto refusal = refuse_misspelt(query, known)) return call->refuse(*refusal);
   OpenTransactions source{call->grant()};
-  if (const auto topic = query_value(query, "topic")) source.topic = decoded(*topic);
+  if (const auto topic = query_value(query, "topic")) source.topic = percent_decoded(*topic);
   if (const auto text = query_value(query, "limit")) {
     const auto limit = number_of(*text);
     if (!limit)
@@ -142,7 +143,7 @@ void abort_open_transaction(const TopicCall::Ptr& call, const std::string& name)
 
 void begin_to_abort_transaction(const TopicCall::Ptr& call) {
   const std::string_view path = target_of(call->request()).path;
-  const std::string id = decoded(path.substr(path.rfind('/') + 1));
+  const std::string id = percent_decoded(path.substr(path.rfind('/') + 1));
   if (const auto refusal = service::refuse_transactional_id(call->grant(), id)) return call->refuse(*refusal);
   call->confirm([id](const TopicCall::Ptr& same) { abort_open_transaction(same, id); });
 }

@@ -11,6 +11,8 @@
 #include "base/base64.hpp"
 #include "base/json_bounds.hpp"
 #include "base/parse_integer.hpp"
+#include "base/percent.hpp"
+#include "base/utf8.hpp"
 #include "schema/json_document.hpp"
 #include "schema/limits.hpp"
 
@@ -110,7 +112,7 @@ bool is_clean_utf8(std::string_view text) {
 std::string read_subject_prefix(std::string_view query) {
   std::string sent(http::query_value(query, "subjectPrefix").value_or(""));
   std::ranges::replace(sent, '+', ' ');
-  const std::string prefix = http::decoded(sent);
+  const std::string prefix = percent_decoded(sent);
   return prefix.starts_with(":*:") ? prefix.substr(3) : prefix;
 }
 

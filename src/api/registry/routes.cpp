@@ -3,13 +3,13 @@
 #include <algorithm>
 #include <array>
 
-#include "api/http/query_names.hpp"
 #include "api/registry/decode_task.hpp"
 #include "api/registry/handlers.hpp"
 #include "api/registry/responses.hpp"
 #include "api/registry/schema_tasks.hpp"
 #include "base/join.hpp"
 #include "base/parse_integer.hpp"
+#include "base/percent.hpp"
 
 namespace bellwether::registry {
 namespace {
@@ -88,7 +88,7 @@ bool fits_pattern(std::string_view path, std::string_view pattern) {
 
 Checked<void> read_segment(Call& call, std::string_view name, std::string_view segment) {
   if (name == "{subject}") {
-    call.subject = http::decoded(segment);
+    call.subject = percent_decoded(segment);
     return check_subject(call.subject);
   }
   if (name == "{version}") {

@@ -2,8 +2,6 @@
 #include <algorithm>
 #include <cstdio>
 #include <filesystem>
-#include <fstream>
-#include <iterator>
 #include <string>
 #include <string_view>
 #include <system_error>
@@ -26,12 +24,7 @@ namespace {
 
 // ---- what stands in the file, which was read as a keyring before
 
-std::string text_of(const std::string& path) {
-  constexpr std::string_view byte_order_mark = "\xef\xbb\xbf";
-  std::ifstream file(path, std::ios::binary);
-  std::string text{std::istreambuf_iterator<char>(file), {}};
-  return text.starts_with(byte_order_mark) ? text.substr(byte_order_mark.size()) : text;
-}
+constexpr std::size_t secret_file_bytes_max = 1 << 20;
 
 bool has_secret(std::string_view line) {
   const auto begin = line.find_first_not_of(" \t");
@@ -67,8 +60,8 @@ int make(const std::string& path) {
       "\n");
 }
 
-int add_next(const std::string& path) {
-  const auto replaced = rewrite_private_file(path, line_of(access::new_secret()) + "\n" + text_of(path));
+int add_next(const std::string& path, const std::string& text) {
+  const auto replaced = rewrite_private_file(path, line_of(access::new_secret()) + "\n" + text);
   if (!replaced) return not_done(replaced.error().what);
   return print(
       path +
@@ -85,10 +78,10 @@ void log_in_with(const access::Keyring& keyring) {
   transport::Credentials::use(transport::Credentials::of_program(keyring, "bellwetherctl"));
 }
 
-int drop_old(const Options& options, const access::Keyring& keyring) {
+int drop_old(const Options& options, const access::Keyring& keyring, std::string_view whole) {
   const std::string& path = options.secret_file;
   if (keyring.all().size() == 1) return not_done(path + " has only one secret: there is none to drop");
-  const std::string text = with_newest_only(text_of(path));
+  const std::string text = with_newest_only(whole);
   const auto newest = access::Keyring::read(text);
   if (!newest) return not_done(path + " was changed meanwhile");
   log_in_with(keyring);
@@ -135,7 +128,9 @@ int run_secret(const Options& options) {
   if (!options.adds_next && !options.drops_old) return make(path);
   const auto keyring = settings::read_keyring(path);
   if (!keyring) return not_done(keyring.error().what);
-  return options.adds_next ? add_next(path) : drop_old(options, *keyring);
+  const auto text = settings::read_small_file(path, secret_file_bytes_max);
+  if (!text) return not_done(text.error().what);
+  return options.adds_next ? add_next(path, *text) : drop_old(options, *keyring, *text);
 }
 
 }  // namespace bellwether::ctl

@@ -17,6 +17,7 @@
 #include "base/join.hpp"
 #include "base/printable.hpp"
 #include "base/size_text.hpp"
+#include "base/utf8.hpp"
 #include "ctl/commands.hpp"
 #include "ctl/http_calls.hpp"
 #include "ctl/input.hpp"
@@ -55,7 +56,7 @@ Present present_in(const Json& entry) {
 // Consul's API takes a key that is not UTF-8 only in the request's target, which has 8 KiB. etcd's API takes any key.
 bool is_beyond_target(const KeyLine& line) {
   constexpr std::size_t path_bytes_max = 8'000;
-  return line.flags == 0 && !client::is_utf8(line.key) && path_of_key(line.key).size() > path_bytes_max;
+  return line.flags == 0 && !is_utf8(line.key) && path_of_key(line.key).size() > path_bytes_max;
 }
 
 std::int64_t bytes_in_store(const std::string& key, const std::string& value) {
@@ -97,7 +98,7 @@ class Import {
     std::int64_t growth = 0;
     while (!rest.empty()) {
       const Batch batch = rest.first(size_of_batch(rest));
-      const auto present = client::is_utf8(batch.front().key) ? read(batch) : read_alone(batch.front());
+      const auto present = is_utf8(batch.front().key) ? read(batch) : read_alone(batch.front());
       if (!present) return std::nullopt;
       for (std::size_t at = 0; at < present->size(); ++at) {
         const Present& now = (*present)[at];
@@ -121,7 +122,7 @@ class Import {
     std::size_t size = 0;
     for (const KeyLine& line : lines.first(std::min(lines.size(), keys_at_once_max))) {
       value_bytes += line.value.size();
-      if (value_bytes > value_bytes_at_once_max || !client::is_utf8(line.key)) break;
+      if (value_bytes > value_bytes_at_once_max || !is_utf8(line.key)) break;
       ++size;
     }
     return std::max<std::size_t>(size, 1);
@@ -130,7 +131,7 @@ class Import {
   // Returns why the batch could not be stored, or an empty text. Writes each key only if it is as it was when the import has
   // looked at it, so that a lock that somebody acquires meanwhile is seen.
   std::string store(Batch batch) {
-    const bool is_transaction = client::is_utf8(batch.front().key);
+    const bool is_transaction = is_utf8(batch.front().key);
     for (int attempt = 0; attempt < attempts_max; ++attempt) {
       const auto present = is_transaction ? read(batch) : read_alone(batch.front());
       if (!present) return present.error().what;
@@ -216,7 +217,7 @@ class Import {
     const auto& [first, first_modified] = changes.front();
     if (first->value.size() > consul_value_bytes_max || is_beyond_target(*first))
       return write_by_etcd(*first, first_modified);
-    if (!client::is_utf8(first->key)) return write_alone(*first, first_modified);
+    if (!is_utf8(first->key)) return write_alone(*first, first_modified);
     Json operations = Json::array();
     for (const auto& [line, modified] : changes) {
       operations.push_back({{"KV",

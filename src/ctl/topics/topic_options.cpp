@@ -4,6 +4,7 @@
 #include <string_view>
 #include <utility>
 
+#include "base/utf8.hpp"
 #include "client/http_client.hpp"
 #include "ctl/common_flags.hpp"
 #include "protocol/command.hpp"
@@ -40,7 +41,7 @@ settings::Reader into_retention_bytes(std::optional<std::uint64_t>& to) {
 settings::Reader into_configs(std::map<std::string, std::string>& to, const char* example) {
   return {[&to, example](std::string_view text) -> Result<void> {
     const std::size_t equals = text.find('=');
-    if (equals == std::string_view::npos || !client::is_utf8(text))
+    if (equals == std::string_view::npos || !is_utf8(text))
       return failure(std::errc::invalid_argument, std::string("write NAME=VALUE, such as ") + example);
     const std::string name(trim_blanks(text.substr(0, equals)));
     const std::string_view value = trim_blanks(text.substr(equals + 1));

@@ -10,7 +10,6 @@
 #include <atomic>
 #include <cerrno>
 #include <chrono>
-#include <ctime>
 #include <future>
 #include <memory>
 #include <mutex>
@@ -20,7 +19,9 @@
 #include <utility>
 
 #include "base/journal.hpp"
+#include "base/json_text.hpp"
 #include "base/printable.hpp"
+#include "base/utc_text.hpp"
 
 namespace bellwether::node::log {
 namespace {
@@ -97,11 +98,8 @@ bool json = false;
 std::string timestamp() {  // RFC 3339, UTC, microseconds
   const auto now = std::chrono::system_clock::now();
   const auto micros = std::chrono::duration_cast<std::chrono::microseconds>(now.time_since_epoch()).count();
-  const std::time_t seconds = std::chrono::system_clock::to_time_t(now);
-  std::tm utc{};
-  gmtime_r(&seconds, &utc);
-  return fmt::format("{:04}-{:02}-{:02}T{:02}:{:02}:{:02}.{:06}Z", utc.tm_year + 1900, utc.tm_mon + 1,
-                     utc.tm_mday, utc.tm_hour, utc.tm_min, utc.tm_sec, micros % 1'000'000);
+  const auto ms = static_cast<std::uint64_t>(micros / 1000);
+  return fmt::format("{}.{:06}Z", utc_text(ms, "%Y-%m-%dT%H:%M:%S"), micros % 1'000'000);
 }
 
 std::string json_line(spdlog::level::level_enum level, std::string_view text) {

@@ -8,6 +8,7 @@
 #include "base/ascii.hpp"
 #include "base/join.hpp"
 #include "base/printable.hpp"
+#include "base/utf8.hpp"
 #include "schema/limits.hpp"
 
 namespace bellwether::schema::avro {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/parse_integer.hpp"
+#include "base/percent.hpp"
 #include "schema/json/uri.hpp"
 
 namespace bellwether::schema::json {

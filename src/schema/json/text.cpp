@@ -9,6 +9,7 @@
 #include "base/ascii.hpp"
 #include "base/json_bounds.hpp"
 #include "base/printable.hpp"
+#include "base/utf8.hpp"
 #include "schema/limits.hpp"
 
 namespace bellwether::schema::json {
@@ -150,10 +151,9 @@ struct Minified {
 
 // The text need not be JSON.
 Minified minify_within_limits(std::string_view text) {
-  constexpr std::string_view byte_order_mark = "\xEF\xBB\xBF";
   Minified out;
   std::size_t& at = out.bytes_read;
-  if (text.starts_with(byte_order_mark)) at = byte_order_mark.size();
+  at = text.size() - without_utf8_mark(text).size();
   for (std::size_t depth = 0; at < text.size() && !out.excess;) {
     const char c = text[at];
     if (c == ' ' || c == '\t' || c == '\n' || c == '\r') {

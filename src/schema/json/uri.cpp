@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <vector>
 
-#include "base/parse_integer.hpp"
-
 namespace bellwether::schema::json {
 namespace {
 
@@ -76,18 +74,6 @@ std::string resolve_uri(std::string_view base, std::string_view reference) {
   }
   std::string uri(target.scheme.empty() ? outer.scheme : target.scheme);
   return uri.append(target.authority).append(without_dot_segments(path)).append(target.query);
-}
-
-std::string percent_decoded(std::string_view text) {
-  std::string decoded;
-  for (std::size_t at = 0; at < text.size(); ++at) {
-    const bool may_be_escape = text[at] == '%' && at + 2 < text.size();
-    const int byte = may_be_escape ? parse_integer<int>(text.substr(at + 1, 2), 16).value_or(-1) : -1;
-    const bool is_escape = byte >= 0 && text[at + 1] != '-';
-    decoded += is_escape ? static_cast<char>(byte) : text[at];
-    if (is_escape) at += 2;
-  }
-  return decoded;
 }
 
 }  // namespace bellwether::schema::json

@@ -18,7 +18,4 @@ UriReference split_fragment(std::string_view uri);
 // Neither argument has a fragment. The base may be relative, since an import's name often is.
 std::string resolve_uri(std::string_view base, std::string_view reference);
 
-// A percent sign that begins no escape stays as it is.
-std::string percent_decoded(std::string_view text);
-
 }  // namespace bellwether::schema::json

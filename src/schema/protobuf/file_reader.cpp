@@ -9,6 +9,7 @@
 
 #include "base/ascii.hpp"
 #include "base/base64.hpp"
+#include "base/utf8.hpp"
 #include "schema/protobuf/elements.hpp"
 #include "schema/protobuf/text_limits.hpp"
 #include "schema/protobuf/token_errors.hpp"
@@ -24,8 +25,7 @@ void turn_logging_off() {
 }
 
 Result<void> parse_text(std::string_view text, pb::FileDescriptorProto& file) {
-  constexpr std::string_view byte_order_mark = "\xEF\xBB\xBF";
-  if (text.starts_with(byte_order_mark)) text.remove_prefix(byte_order_mark.size());
+  text = without_utf8_mark(text);
   if (auto checked = check_text_limits(text); !checked) return checked;
   try {
     pb::io::ArrayInputStream stream(text.data(), static_cast<int>(text.size()));

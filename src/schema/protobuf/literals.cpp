@@ -6,7 +6,7 @@
 #include <cmath>
 #include <cstdint>
 
-#include "base/printable.hpp"
+#include "base/utf8.hpp"
 
 namespace bellwether::schema::protobuf {
 namespace {

@@ -19,8 +19,8 @@ TEST(Secret, HasTheLineOfThePublishedExample) { EXPECT_EQ(line_of(example_secret
 
 TEST(Secret, IsReadFromAFileAsPeopleSaveThem) {
   const std::string line(example_line);
-  for (const std::string& text : {line, line + "\n", line + "\r\n", "\xef\xbb\xbf" + line,
-                                  "# the cluster in Oslo\n\n  " + line + " \n\n"}) {
+  for (const std::string& text :
+       {line, line + "\n", line + "\r\n", "# the cluster in Oslo\n\n  " + line + " \n\n"}) {
     const auto secrets = read_secrets(text);
     ASSERT_TRUE(secrets) << secrets.error().what;
     ASSERT_EQ(secrets->size(), 1U);

@@ -28,10 +28,5 @@ TEST(Printable, BytesThatAreNotUtf8AreEscaped) {
   EXPECT_EQ(printable("\xF4\x90\x80\x80"sv), "\\xF4\\x90\\x80\\x80") << "beyond U+10FFFF";
 }
 
-TEST(JsonEscaped, IsValidInsideAString) {
-  EXPECT_EQ(json_escaped("say \"hi\"\\\n\x01"sv), "say \\\"hi\\\"\\\\\\u000A\\u0001");
-  EXPECT_EQ(json_escaped("a\xFFz"sv), "a\xEF\xBF\xBDz");
-}
-
 }  // namespace
 }  // namespace bellwether::printable_test

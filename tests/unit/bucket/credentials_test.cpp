@@ -1,6 +1,7 @@
 // The files in which people keep AWS's credentials.
 #include <gmock/gmock.h>
 
+#include "base/file_text.hpp"
 #include "bucket/credentials_text.hpp"
 
 namespace bellwether::bucket::credentials_test {
@@ -20,7 +21,8 @@ void expect_in_every_encoding(const std::string& text, const std::string& expect
     notepad += letter == '\n' ? " \r\n\r\n" : std::string(1, letter);
     powershell += {letter, '\0'};
   }
-  for (const std::string& saved : {text, notepad, powershell}) EXPECT_EQ(key_in(saved), expected) << saved;
+  for (const std::string& saved : {text, notepad, powershell})
+    EXPECT_EQ(key_in(text_of_file(saved).value()), expected) << saved;
 }
 
 TEST(CredentialsText, TheUsualFormatsHaveTheSameKey) {

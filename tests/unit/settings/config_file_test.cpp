@@ -54,18 +54,18 @@ TEST_F(ConfigFile, IsReadAsEditorsSaveIt) {
       {"a: 1\nb 2\n--c = 3\n", "a=1|b=2|c=3"},
       {"a\nb =\n", "a|b="},
       {"# caf\xe9 in Latin-1\na = 1\n", "a=1"},
+      {"\xff\xfe"
+       "a\0=\0001\0\r\0\n\0"s,
+       "a=1"},
+      {"\xfe\xff\0a\0=\0001\0\n"s, "a=1"},
       {"", ""},
   };
   for (const auto& row : rows) EXPECT_EQ(read(row.bytes), row.means) << row.bytes;
 }
 
 TEST_F(ConfigFile, IsRefusedByTheNameOfWhatItIs) {
-  EXPECT_THAT(read("\xff\xfe"
-                   "a\0=\0"s +
-                   "1\0\n\0"s),
-              HasSubstr("is in UTF-16, which Windows also calls Unicode: save it as UTF-8"));
-  EXPECT_THAT(read("\xfe\xff\0a\0=\0001\0\n"s), HasSubstr("UTF-16"));
-  EXPECT_THAT(read("a\0=\0001\0\n\0"s), HasSubstr("UTF-16"));
+  EXPECT_THAT(read("\xfe\xff\0a\0=\0"s), HasSubstr("begins as UTF-16, but cannot be read as such"));
+  EXPECT_THAT(read("a\0=\0001\0\n\0"s), HasSubstr("save it as UTF-8"));
   EXPECT_THAT(read("a = 1\nb = /data/caf\xe9\n"), HasSubstr("line 2: the value is not in UTF-8"));
   EXPECT_THAT(read("a = 1\n\0\0\0\0"s), HasSubstr("is not text"));
   EXPECT_THAT(read("[node]\na = 1\n"), HasSubstr("line 1: '[node]' begins a section"));

@@ -49,7 +49,6 @@ TEST(TokenFile, MayHaveAByteOrderMarkLineEndsOrQuotes) {
 TEST(TokenFile, ThatIsWrongGetsTheCauseButNotItsText) {
   const std::vector<std::pair<std::string, std::string>> cases = {
       {"", "no valid token"},
-      {std::string("\xff\xfe") + "e", "UTF-16"},
       {"Bearer " + jwt, "other text around a JWT"},
       {R"({"access_token":")" + jwt + "\"}", "access_token"},
       {jwt + "\n" + jwt, "line break"},
@@ -71,7 +70,6 @@ TEST(CaFile, GivesTheMarkOfEachAuthorityAndSkipsOtherCertificates) {
   EXPECT_THAT(error_in(authorities_in_file(other)), HasSubstr("no CA certificate of a Bellwether cluster"));
   EXPECT_THAT(error_in(authorities_in_file(old.pem.substr(0, 200))), HasSubstr("no certificate in PEM"));
   EXPECT_THAT(error_in(authorities_in_file("")), HasSubstr("no certificate in PEM"));
-  EXPECT_THAT(error_in(authorities_in_file("\xff\xfe-")), HasSubstr("UTF-16"));
 }
 
 class LoginFlags : public testing::Test {
@@ -111,6 +109,24 @@ TEST_F(LoginFlags, WorkInAnyOrderAndFromAnySource) {
     ASSERT_EQ(read(typed, environment), "");
     EXPECT_TRUE(Credentials::for_next_login()->has_jwt());
   }
+}
+
+TEST_F(LoginFlags, ReadFilesThatWindowsHasSaved) {
+  const auto in_utf16 = [](const std::string& text) {
+    std::string saved = "\xff\xfe";
+    for (const char letter : text) saved += {letter, '\0'};
+    return saved;
+  };
+  write(token, in_utf16(jwt + "\r\n"));
+  write(ca, in_utf16(Authority().pem));
+  EXPECT_EQ(read({"--token", token, "--ca", ca}), "");
+  const std::string secret = line_of(access::new_secret()) + "\n";
+  for (const std::string& saved : {saved_on_windows(secret), in_utf16(secret)}) {
+    write(token, saved);
+    EXPECT_EQ(read({"--secret", token}), "");
+  }
+  write(token, in_utf16(secret) + "x");
+  EXPECT_THAT(read({"--secret", token}), HasSubstr(token + " begins as UTF-16, but cannot be read"));
 }
 
 TEST_F(LoginFlags, NeedTheCaFileOnlyForAJwt) {

@@ -3,7 +3,7 @@
 #include <nlohmann/json.hpp>
 
 #include "api/http/message_query.hpp"
-#include "api/http/query_names.hpp"
+#include "base/percent.hpp"
 #include "protocol/command.hpp"
 #include "protocol/group_configs.hpp"
 
@@ -55,7 +55,7 @@ tl::expected<std::string, Refusal> group_in_path(const Request& request) {
 }
 
 tl::expected<std::string, Refusal> reader_name_in(std::string_view encoded) {
-  std::string name = decoded(encoded);
+  std::string name = percent_decoded(encoded);
   if (!command::is_group_name(name))
     return not_understood("that is not a valid group name",
                           "the name of a group has 1 to 255 bytes, percent-encoded");

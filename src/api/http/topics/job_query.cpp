@@ -9,7 +9,8 @@
 #include "api/http/query_names.hpp"
 #include "api/http/topics/group_bodies.hpp"
 #include "api/http/topics/topic_bodies.hpp"
-#include "base/printable.hpp"
+#include "base/percent.hpp"
+#include "base/utf8.hpp"
 #include "protocol/job_calls.hpp"
 #include "settings/amount.hpp"
 
@@ -18,7 +19,7 @@ namespace {
 
 // Returns nullopt unless the value is a duration of at most `ms_max`. A bare number counts seconds.
 std::optional<std::uint64_t> milliseconds_in(std::string_view value, std::uint64_t ms_max) {
-  const auto duration = settings::read_duration(decoded(value), std::chrono::seconds(1));
+  const auto duration = settings::read_duration(percent_decoded(value), std::chrono::seconds(1));
   if (!duration || *duration > std::chrono::milliseconds(ms_max)) return std::nullopt;
   return static_cast<std::uint64_t>(std::chrono::ceil<std::chrono::milliseconds>(*duration).count());
 }
@@ -27,15 +28,10 @@ std::optional<std::uint64_t> milliseconds_in(std::string_view value, std::uint64
 std::string reason_in(std::string_view query) {
   std::string encoded(query_value(query, "reason").value_or(""));
   std::ranges::replace(encoded, '+', ' ');
-  const std::string text = decoded(encoded);
-  std::string reason;
-  for (std::string_view rest = text; !rest.empty();) {
-    const std::size_t length = utf8_length(rest);
-    const std::string_view character = length == 0 ? "\xEF\xBF\xBD" : rest.substr(0, length);
-    if (reason.size() + character.size() > job_reason_bytes_max) break;
-    reason += character;
-    rest.remove_prefix(std::max<std::size_t>(length, 1));
-  }
+  std::string reason = as_utf8(percent_decoded(encoded));
+  reason.resize(std::min<std::size_t>(reason.size(), job_reason_bytes_max));
+  // The cut may have split the last character.
+  while (!is_utf8(reason)) reason.pop_back();
   return reason;
 }
 
@@ -78,7 +74,7 @@ tl::expected<JobsRequest, Refusal> with_receipts(JobsRequest call, std::string_v
   const std::string parameters = "&" + std::string(query);
   if (parameters.find("&receipt=") != parameters.rfind("&receipt="))
     return not_understood("receipt is repeated", hint);
-  for_each_item(decoded(query_value(query, "receipt").value_or("")),
+  for_each_item(percent_decoded(query_value(query, "receipt").value_or("")),
                 [&call](std::string_view receipt) { call.receipts.emplace_back(receipt); });
   if (call.receipts.empty()) return not_understood("receipt is missing", hint);
   if (call.receipts.size() > jobs_per_call_max) return not_understood("there are too many receipts", hint);

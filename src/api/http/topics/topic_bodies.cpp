@@ -7,7 +7,7 @@
 
 #include "api/http/calls.hpp"
 #include "api/http/limits.hpp"
-#include "api/http/query_names.hpp"
+#include "base/percent.hpp"
 #include "protocol/config_definitions.hpp"
 #include "settings/amount.hpp"
 
@@ -140,8 +140,8 @@ const FieldNames& vocabulary_of(const Request& request) {
 }
 
 tl::expected<std::string, Refusal> log_in_path(const Request& request) {
-  std::string name =
-      decoded(name_in_path(request, name_in_path(request, 1) == vocabulary_of(request).groups ? 3 : 2));
+  std::string name = percent_decoded(
+      name_in_path(request, name_in_path(request, 1) == vocabulary_of(request).groups ? 3 : 2));
   if (!is_log_name(name)) return not_understood("the path has no valid topic name", log_name_rule);
   return name;
 }

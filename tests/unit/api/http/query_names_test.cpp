@@ -26,13 +26,6 @@ TEST(QueryNames, AreLookedUpAsAWhole) {
   EXPECT_EQ(query_value("&&=&", "limit"), std::nullopt);
 }
 
-TEST(QueryNames, ValuesAreDecoded) {
-  EXPECT_EQ(decoded("2026-12-18T10%3A00%3a00Z"), "2026-12-18T10:00:00Z");
-  EXPECT_EQ(decoded("%"), "%");
-  EXPECT_EQ(decoded("%4"), "%4");
-  EXPECT_EQ(decoded("100%zz%41"), "100%zzA");
-}
-
 TEST(QueryNames, ANameThatWasTypedWrongGetsTheOneThatWasMeant) {
   for (const char* typed : {"form=10", "frm=10", "fromm=10", "fron=10", "From=10", "a=b&rfom=1"})
     EXPECT_EQ(hint_for(typed), "did you mean from?") << typed;

@@ -1,10 +1,11 @@
-#include "protocol/json_text.hpp"
+#include "base/json_text.hpp"
 
 #include <cstddef>
 #include <cstdint>
 #include <cstring>
 
 #include "base/hex.hpp"
+#include "base/utf8.hpp"
 
 namespace bellwether {
 namespace {
@@ -33,26 +34,6 @@ std::size_t end_of_plain(std::string_view text, std::size_t at) {
   return at;
 }
 
-bool is_between(std::string_view text, std::size_t at, std::uint8_t first, std::uint8_t last) {
-  return at < text.size() && byte_of(text[at]) >= first && byte_of(text[at]) <= last;
-}
-
-// Of the character beyond ASCII that begins at `at`; 0: none that is well-formed does.
-std::size_t character_bytes(std::string_view text, std::size_t at) {
-  const auto goes_on = [&](std::size_t further) { return is_between(text, at + further, 0x80, 0xBF); };
-  const std::uint8_t lead = byte_of(text[at]);
-  if (lead < 0xC2 || lead > 0xF4) return 0;
-  if (lead < 0xE0) return goes_on(1) ? 2 : 0;
-  if (lead < 0xF0) {  // neither in more bytes than it needs nor half of a pair of UTF-16
-    const std::uint8_t first = lead == 0xE0 ? 0xA0 : 0x80;
-    const std::uint8_t last = lead == 0xED ? 0x9F : 0xBF;
-    return is_between(text, at + 1, first, last) && goes_on(2) ? 3 : 0;
-  }
-  const std::uint8_t first = lead == 0xF0 ? 0x90 : 0x80;
-  const std::uint8_t last = lead == 0xF4 ? 0x8F : 0xBF;
-  return is_between(text, at + 1, first, last) && goes_on(2) && goes_on(3) ? 4 : 0;
-}
-
 void append_escaped(std::string& out, char c) {
   constexpr std::string_view named = "\"\\\b\f\n\r\t";
   constexpr std::string_view names = "\"\\bfnrt";
@@ -74,7 +55,7 @@ bool append_json_text(std::string& out, std::string_view text) {
       out.append(text, copied, at - copied);
       append_escaped(out, text[at]);
       copied = ++at;
-    } else if (const std::size_t bytes = character_bytes(text, at); bytes > 0) {
+    } else if (const std::size_t bytes = utf8_length(text.substr(at)); bytes > 0) {
       at += bytes;
     } else {
       out.resize(start);
@@ -84,6 +65,12 @@ bool append_json_text(std::string& out, std::string_view text) {
   out.append(text, copied);
   out += '"';
   return true;
+}
+
+std::string json_escaped(std::string_view bytes) {
+  std::string quoted;
+  if (!append_json_text(quoted, bytes)) return json_escaped(as_utf8(bytes));
+  return quoted.substr(1, quoted.size() - 2);
 }
 
 }  // namespace bellwether
