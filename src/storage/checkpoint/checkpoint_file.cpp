@@ -271,6 +271,16 @@ Result<std::vector<Index>> list_checkpoints(Folder& folder) {
   return found;
 }
 
+Result<void> remove_checkpoints_after(Folder& folder, Index last) {
+  const auto all = list_checkpoints(folder);
+  if (!all) return tl::unexpected(all.error());
+  for (const Index index : *all) {
+    if (index <= last) continue;
+    if (auto removed = folder.remove(checkpoint_name(index)); !removed) return removed;
+  }
+  return folder.sync();
+}
+
 std::uint64_t staged_checkpoint_bytes(Folder& folder) {
   std::uint64_t bytes = 0;
   for (const std::string& name : folder.list().value_or(std::vector<std::string>())) {

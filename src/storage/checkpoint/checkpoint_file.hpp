@@ -82,6 +82,8 @@ Result<void> write_checkpoint(Folder& folder, StorageId log, const EncodedCheckp
 Result<void> write_checkpoint(Folder& folder, StorageId log, const BaseCheckpoint& checkpoint);
 
 Result<std::vector<Index>> list_checkpoints(Folder& folder);  // the newest first
+// Durable when it returns.
+Result<void> remove_checkpoints_after(Folder& folder, Index last);
 // How much is written of the checkpoints that have no name yet. What cannot be looked at does not count.
 std::uint64_t staged_checkpoint_bytes(Folder& folder);
 // Both check the whole file, and then read the state in pieces (storage/checkpoint/state_file.hpp).

@@ -10,6 +10,7 @@
 #include "replication/reset.hpp"
 #include "state/state_machine.hpp"
 #include "storage/archive/after_reset.hpp"
+#include "storage/checkpoint/checkpoint_file.hpp"
 #include "storage/directory/verdict_files.hpp"
 #include "storage/files/posix_folder.hpp"
 #include "storage/recovery/inspection.hpp"
@@ -126,6 +127,10 @@ Result<Survivor> examine_survivor(const DataDirectory& directory, const std::str
 
 Result<void> force_reset(DataDirectory& directory, const Survivor& survivor, const std::string& key,
                          std::uint64_t now_ms) {
+  // A checkpoint beyond the decided entries is one that a start could not read, or a snapshot that was never installed.
+  // The new cluster decides other entries there, and must never take the former cluster's state for theirs.
+  PosixFolder folder(directory.log_path());
+  if (auto removed = remove_checkpoints_after(folder, survivor.decided); !removed) return removed;
   LogOptions options;
   options.may_create = false;
   options.self = survivor.identity.id;

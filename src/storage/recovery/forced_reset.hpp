@@ -5,7 +5,8 @@
 // cluster's name and key, comes last, after the archive has been fitted to the log.
 // A directory whose log has the entry and whose identity is still the old one is
 // neither the one nor the other: a node does not start on it, and the same call finishes it, with the name in the entry.
-// Before the entry is in the log nothing has changed but a promise that the node has made to itself.
+// Before the entry is in the log nothing has changed but a promise that the node has made to itself, and the
+// removal of checkpoints that no start would use.
 // Errors:  a directory that no node could start on, or that nothing is to be done for; of the file system.
 // Threads: one.
 #pragma once

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <fstream>
 #include <string>
 #include <vector>
 
@@ -9,6 +10,7 @@
 #include "state/state_encoding.hpp"
 #include "storage/archive/after_reset.hpp"
 #include "storage/archive/packer.hpp"
+#include "storage/checkpoint/checkpoint_file.hpp"
 #include "storage/files/posix_folder.hpp"
 #include "storage/recovery/inspection.hpp"
 #include "storage/write_once.hpp"
@@ -97,6 +99,15 @@ TEST_F(ForcedReset, ShowsWhatThisNodeHasAndChangesNothing) {
   EXPECT_EQ(survivor->members.voters(), (std::vector{n1, n2, n3}));
   EXPECT_FALSE(survivor->is_begun);
   EXPECT_EQ(log().last(), 10u);
+}
+
+// The new cluster decides other entries at these indexes, and would take the files for its own checkpoints.
+TEST_F(ForcedReset, RemovesCheckpointsBeyondTheDecidedEntries) {
+  for (const Index index : {8U, 9U, 20U})
+    std::ofstream(directory->log_path() / checkpoint_name(index)) << "unreadable";
+  recover("crows", "new key");
+  PosixFolder folder(directory->log_path());
+  EXPECT_EQ(list_checkpoints(folder).value(), std::vector<Index>{8});
 }
 
 TEST_F(ForcedReset, LeavesThisNodeAloneInANewClusterWithAllThatItHad) {

@@ -4,6 +4,7 @@
 
 #include "scenarios/questions.hpp"
 #include "scenarios/stage.hpp"
+#include "world/byte_disk.hpp"
 
 namespace bellwether::simulation {
 namespace {
@@ -294,6 +295,89 @@ void a_recovered_cluster_can_be_recovered_again(const Life& life) {
               "the second recovery has a later epoch");
 }
 
+Shape shape_with_files(const Life& life) {
+  Shape shape = shape_of(life, 3);
+  shape.segment_bytes = 16'384;
+  return shape;
+}
+
+// The new cluster decides its own entry at the index of the former cluster's checkpoint, and then moves its base there.
+void expect_own_history_at(Stage& next, NodeId survivor, Index index, bool has_power_cut) {
+  next.wait_until([&] { return next.replica(survivor).decided() > index; }, 60,
+                  "the new cluster passes the index");
+  next.cluster.run_for(rounds(2));
+  if (has_power_cut) {
+    next.cluster.crash(survivor, true, Crash::lose_all);
+    next.cluster.start(survivor);
+    next.expect(next.cluster.machine(survivor).is_running(), "the survivor starts again");
+  }
+  next.cluster.compact(survivor, index);
+  next.expect_progress(10);
+  join_and_catch_up(next);
+}
+
+// A deposed leader's entries were replaced, and a checkpoint covers the new ones. Damage then hits a replaced entry. If the
+// checkpoint cannot be read either, the log ends with the replaced entries, which the recovery decides. In half of the
+// runs the checkpoint is unreadable like this, until the next power cut.
+void no_checkpoint_outlives_the_entries_that_it_covers(const Life& life) {
+  Stage former(shape_with_files(life), false);
+  Cluster& cluster = former.cluster;
+  const NodeId survivor = former.steady_leader();
+  const Index shared = former.replica(survivor).last();
+  former.cut_all_of(survivor, true);
+  for (int i = 0; i < 8; ++i) place_plain_entry(former, survivor);
+  const Index last = former.replica(survivor).last();
+  const replication::LogEnd replaced{former.replica(survivor).ballot_at(last), last};
+  former.next_leader(20);
+  cluster.run_for(rounds(3));
+  cluster.heal_all();
+  former.wait_until([&] { return former.replica(survivor).decided() > shared; }, 20,
+                    "the entries are replaced");
+  cluster.run_for(rounds(2));
+  former.cut_all_of(survivor, true);
+  const Index covered = former.replica(survivor).decided();
+  former.expect(covered < last, "the checkpoint lies among the replaced entries");
+  ByteDisk& disk = *cluster.machine(survivor).bytes;
+  cluster.checkpoint(survivor);
+  cluster.machine(survivor).stops_in_order = true;
+  cluster.run_for(rounds(2));
+  disk.do_all_jobs();
+  cluster.crash(survivor);
+
+  former.expect(disk.damage_entry(replaced), "a replaced entry is damaged");
+  const bool is_unreadable = life.seed % 2 == 0;
+  if (is_unreadable) former.expect(disk.break_checkpoint(covered), "the checkpoint is there");
+  cluster.start(survivor);
+  former.expect(cluster.machine(survivor).is_running(), "the node goes on after the damage");
+  former.expect((former.replica(survivor).ballot_at(covered) == replaced.ballot) == is_unreadable,
+                "the replaced entries are back only without the checkpoint");
+  cluster.crash(survivor, true, Crash::keep_all);
+  Stage next(former, survivor);
+  expect_own_history_at(next, survivor, covered, true);
+}
+
+// A follower writes the snapshot that it has received, and dies before the record that installs it.
+void no_snapshot_of_the_former_cluster_becomes_a_base(const Life& life) {
+  Stage former(shape_with_files(life));
+  const NodeId leader = former.steady_leader();
+  const NodeId survivor = former.other_than(leader);
+  former.cut_all_of(survivor, true);
+  former.wait_until([&] { return former.replica(leader).decided() > former.replica(survivor).last() + 5; },
+                    40, "the follower falls behind");
+  ByteDisk& leaders_disk = *former.cluster.machine(leader).bytes;
+  replication::SnapshotPtr snapshot;
+  const auto has_snapshot = [&] {
+    former.cluster.checkpoint(leader);
+    leaders_disk.do_all_jobs();
+    snapshot = leaders_disk.base_upto(former.replica(leader).decided());
+    return snapshot && snapshot->index > former.replica(survivor).last() + 2;
+  };
+  former.wait_until(has_snapshot, 20, "the leader has a checkpoint");
+  former.cluster.machine(survivor).bytes->write_snapshot(snapshot);
+  Stage next(former, survivor);
+  expect_own_history_at(next, survivor, snapshot->index, life.seed % 2 == 0);
+}
+
 }  // namespace
 
 std::vector<Scenario> recovery_scenarios() {
@@ -316,6 +400,10 @@ std::vector<Scenario> recovery_scenarios() {
       {"removed-survivor", "F1", "who is being removed is no survivor", who_is_being_removed_is_no_survivor},
       {"recovered-again", "F1", "a recovered cluster can be recovered again",
        a_recovered_cluster_can_be_recovered_again},
+      {"former-checkpoint", "F1", "no checkpoint outlives the entries that it covers",
+       no_checkpoint_outlives_the_entries_that_it_covers},
+      {"former-snapshot", "F1", "no snapshot of the former cluster becomes a base",
+       no_snapshot_of_the_former_cluster_becomes_a_base},
   };
 }
 

@@ -61,7 +61,8 @@ void ByteDisk::retain(const storage::Retention& retention) {
   tells_free_bytes_ = true;
 }
 
-Result<void> ByteDisk::reset(std::vector<Record> records) {
+Result<void> ByteDisk::reset(Index decided, std::vector<Record> records) {
+  if (auto removed = storage::remove_checkpoints_after(*files_->folder(), decided); !removed) return removed;
   const auto state = format(std::move(records)).and_then([this] { return look(); });
   if (!state) return tl::unexpected(state.error());
   if (!has_file(".manifest")) return {};
@@ -445,9 +446,18 @@ bool ByteDisk::flip_bytes() {
 
 // What a start may go on after wherever it is (S6): most other bytes of small records may have been a promise.
 bool ByteDisk::flip_in_an_entry(storage::memory::Image image, std::uint64_t before) {
-  const auto entries = places_of_entries(before);
-  if (entries.empty()) return false;
-  const auto& [name, from, end] = random_.pick(entries);
+  return flip_in_one_of(places_of_entries(before), std::move(image));
+}
+
+bool ByteDisk::damage_entry(replication::LogEnd entry) {
+  auto places = places_of_entries(UINT64_MAX);
+  std::erase_if(places, [entry](const Place& place) { return place.entry != entry; });
+  return flip_in_one_of(places, files_->written());
+}
+
+bool ByteDisk::flip_in_one_of(const std::vector<Place>& places, storage::memory::Image image) {
+  if (places.empty()) return false;
+  const auto& [name, from, end, entry] = random_.pick(places);
   image.at(name)[from + random_.below(end - from)] ^= std::byte{1} << static_cast<int>(random_.below(8));
   replace_files(image);
   is_harmed_ = true;
@@ -463,7 +473,8 @@ std::vector<ByteDisk::Place> ByteDisk::places_of_entries(std::uint64_t before) c
         const std::uint64_t at = stored.position - segment.start;
         const Place body{.name = storage::segment_name(segment.number),
                          .from = at + storage::record_header_bytes + storage::guarded_payload_bytes,
-                         .end = at + stored.header.bytes()};
+                         .end = at + stored.header.bytes(),
+                         .entry = {(*stored.entry())->ballot, stored.index()}};
         if (body.from < body.end) places.push_back(body);
       });
   if (!visited) places.clear();
@@ -476,8 +487,10 @@ void ByteDisk::misdirect_next_write() {
   misdirected_ = Misdirected::soon;
 }
 
-bool ByteDisk::break_base() {
-  const std::string name = storage::checkpoint_name(log_->map().base().index);
+bool ByteDisk::break_base() { return break_checkpoint(log_->map().base().index); }
+
+bool ByteDisk::break_checkpoint(Index index) {
+  const std::string name = storage::checkpoint_name(index);
   const auto files = files_->written();
   const auto found = files.find(name);
   if (found == files.end()) return false;

@@ -41,7 +41,7 @@ class ByteDisk {
   // Sets the node's flags. Only such a disk tells its free space, so the others test writes that fail unannounced.
   void retain(const storage::Retention& retention);
   // Does to a stopped node's files what `recover` does.
-  Result<void> reset(std::vector<replication::Record> records);
+  Result<void> reset(Index decided, std::vector<replication::Record> records);
   Result<void> format(std::vector<replication::Record> records);  // an empty disk: a log that says so
   Result<replication::StableState> open();                        // as a process does that starts
   // What a start would find, or go on with after damage; nothing is changed.
@@ -96,8 +96,12 @@ class ByteDisk {
   bool flip_bytes();
   // Changes a bit of some entry before this position of a stopped node's log. Returns false if there is none.
   bool damage_entry_before(std::uint64_t position) { return flip_in_an_entry(files_->written(), position); }
+  // Does the same to the entry with this ballot and index, even if another one has replaced it.
+  bool damage_entry(replication::LogEnd entry);
   void misdirect_next_write();
   bool break_base();  // from now on its checkpoint cannot be read; false: the log has no base on the disk
+  // Reads of this checkpoint fail until the next power cut. Returns false if there is no such file.
+  bool break_checkpoint(Index index);
   // Once, as Linux tells it: after that the process reads what was never written down, as does the next one, until the power
   // goes or it asks for what the disk has.
   void fail_next_sync(bool fails);
@@ -132,12 +136,14 @@ class ByteDisk {
     std::string name;
     std::uint64_t from = 0;
     std::uint64_t end = 0;
+    replication::LogEnd entry = {};
   };
 
   Result<replication::StableState> begin();
   Result<void> visit_records(const VisitRecord& visit) const;
   std::vector<Place> places_of_entries(std::uint64_t before) const;
   bool flip_in_an_entry(storage::memory::Image image, std::uint64_t before);
+  bool flip_in_one_of(const std::vector<Place>& places, storage::memory::Image image);
   Result<void> write_and_sync(Records records);
   void read_before_sync(const Records& written);
   Records take(std::size_t count);

@@ -80,6 +80,7 @@ Cluster::Cluster(Cluster& former, NodeId survivor)
   const Index cleaned_at = old.bytes ? old.bytes->stored_cleaned_at() : 0;
   // In this case the operator's command warns of missing messages.
   const bool is_cleaned_beyond_log = cleaned_at > disk.stable().last();
+  const Index decided = disk.stable().decided();
   const auto records = replication::reset_records(disk.stable(), *reset, wall_ms(old));
   for (const auto& record : records) disk.make_durable(record);
   checkers_.on_recovered(former.checkers_, old, disk.log());
@@ -97,12 +98,12 @@ Cluster::Cluster(Cluster& former, NodeId survivor)
   ++totals.recoveries;
   Machine& machine = machines_[survivor];
   machine.bytes = std::move(old.bytes);
-  if (const auto done = machine.bytes ? machine.bytes->reset(records) : Result<void>(); !done)
+  if (const auto done = machine.bytes ? machine.bytes->reset(decided, records) : Result<void>(); !done)
     fail("F1: " + done.error().what);
   machine.rotten = old.rotten;
   machine.checkpoints = old.checkpoints;
-  // Of what damage took since then: a real start would have gone on from there.
-  std::erase_if(machine.checkpoints, [&](const auto& one) { return one->index >= disk.stable().last(); });
+  // The operator's command removes these files (storage/recovery/forced_reset.cpp).
+  std::erase_if(machine.checkpoints, [decided](const auto& one) { return one->index > decided; });
   machine.slowness = old.slowness;
   machine.room = old.room;
   add_machine(survivor, old.priority, std::move(disk), std::move(contacts));
