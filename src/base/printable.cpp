@@ -14,7 +14,7 @@ std::uint8_t byte_at(std::string_view bytes, std::size_t i) { return static_cast
 // U+0080 to U+009F: terminals take them for control sequences too.
 bool is_c1_control(std::string_view bytes) { return byte_at(bytes, 0) == 0xC2 && byte_at(bytes, 1) < 0xA0; }
 
-bool is_plain(char c) { return c >= 0x20 && c < 0x7F; }
+bool is_plain_ascii(char c) { return c >= 0x20 && c < 0x7F; }
 
 void append_hex(std::string& line, char c) {
   const auto value = static_cast<std::uint8_t>(c);
@@ -38,7 +38,7 @@ std::size_t append_character(std::string& line, std::string_view bytes) {
 
 void append_printable(std::string& line, std::string_view bytes) {
   while (!bytes.empty()) {
-    const auto plain = std::find_if_not(bytes.begin(), bytes.end(), is_plain);
+    const auto plain = std::find_if_not(bytes.begin(), bytes.end(), is_plain_ascii);
     line.append(bytes.begin(), plain);
     bytes.remove_prefix(static_cast<std::size_t>(plain - bytes.begin()));
     if (!bytes.empty()) bytes.remove_prefix(append_character(line, bytes));

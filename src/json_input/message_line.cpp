@@ -59,8 +59,8 @@ Result<std::optional<std::uint32_t>> number_in(const InputJson& line, const char
 }
 
 Result<void> MessageLine::read(const InputJson& line, std::int64_t now_ms) {
-  return check_fields(line, {"partition", "part", "offset", "time", "own_time", "key", "key_base64",
-                             "headers", "message", "base64"})
+  return check_fields(line, {"partition", "offset", "time", "own_time", "key", "key_base64", "headers",
+                             "message", "base64"})
       .and_then([&]() -> Result<void> {
         if (!line.contains("message") && !line.contains("base64")) return wrong("it lacks \"message\"");
         return keep(bytes_in(line, "message", "base64"), message_.value);
@@ -69,9 +69,7 @@ Result<void> MessageLine::read(const InputJson& line, std::int64_t now_ms) {
       .and_then([&] { return line.contains("headers") ? read_headers(line.at("headers")) : Result<void>(); })
       .and_then([&] { return timestamp_in(line, now_ms); })
       .map([&](std::int64_t time_ms) { message_.time_ms = time_ms; })
-      .and_then([&] {
-        return number_in(line, line.contains("partition") ? "partition" : "part", limits::log_parts_max - 1);
-      })
+      .and_then([&] { return number_in(line, "partition", limits::log_parts_max - 1); })
       .map([&](std::optional<std::uint32_t> partition) { partition_ = partition; });
 }
 

@@ -1,7 +1,6 @@
 #include "api/consul/overview.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <cstddef>
 #include <string>
 #include <utility>
@@ -26,13 +25,6 @@ constexpr std::string_view locks_path = "/v1/locks";
 constexpr std::string_view leases_path = "/v1/leases";
 constexpr std::size_t usual_limit = 1'000;
 constexpr std::size_t shown_bytes_max = 200;
-
-std::size_t limit_in(std::string_view query) {
-  std::size_t limit = usual_limit;
-  const auto text = http::query_value(query, "limit").value_or("");
-  std::from_chars(text.data(), text.data() + text.size(), limit);
-  return limit;
-}
 
 Answer counted(std::string_view name, std::size_t count, Fill fill) {
   return long_answer("{\"count\":" + std::to_string(count) + ",\"" + std::string(name) + "\":[",
@@ -176,6 +168,9 @@ bool is_overview(std::string_view path) {
 void answer_overview(service::Service& service, const http::Target& target, const service::GrantPtr& grant,
                      Reply done) {
   using Freshness = service::StoreService::Freshness;
+  const auto typed_limit = http::query_value(target.query, "limit");
+  const auto most = typed_limit ? http::number_of(*typed_limit) : usual_limit;
+  if (!most) return done(refuse(400, "limit is not a whole number"));
   const bool is_of_services = target.path == services_path;
   const bool is_of_hosts = target.path == hosts_path;
   const auto other_list = target.path == leases_path ? leases : locks;
@@ -185,15 +180,15 @@ void answer_overview(service::Service& service, const http::Target& target, cons
     return catalog::size_of(store, is_of_services ? catalog::range_of_all() : keys_with_prefix("")) +
            Cost{.records = store.sessions().size()};
   };
-  auto look = [is_of_services, list = is_of_hosts ? hosts : other_list, limit = limit_in(target.query),
-               nodes = Nodes(service), grant](const state::Store& store) {
+  auto look = [is_of_services, list = is_of_hosts ? hosts : other_list, limit = *most, nodes = Nodes(service),
+               grant](const state::Store& store) {
     Answer answer = is_of_services
                         ? services(store, nodes.with_external(store), limit, service::may_see_outputs(grant))
                         : list(store, limit, grant);
     if (answer.rest) answer.source = store;
     return answer;
   };
-  service.store()->ask(http::query_value(target.query, "stale") ? Freshness::stale : Freshness::latest, grant,
+  service.store()->ask(http::has_flag(target.query, "stale") ? Freshness::stale : Freshness::latest, grant,
                        access::Right::token, size, std::move(look), [done = std::move(done)](auto answer) {
                          done(answer ? *std::move(answer) : answer_error(answer.error()));
                        });

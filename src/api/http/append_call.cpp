@@ -90,9 +90,7 @@ std::optional<std::string> message_key_of(const Request& request) {
 }
 
 std::optional<Refusal> read_destination(const Request& request, Destination& to) {
-  static constexpr std::array<std::string_view, 4> names = {"lines", "partition", "part", "key"};
   const std::string_view query = target_of(request).query;
-  if (auto misspelt = refuse_misspelt(query, names)) return misspelt;
   auto log = log_in_path(request);
   if (!log) return std::move(log.error());
   to.log = *std::move(log);
@@ -116,13 +114,12 @@ std::optional<Refusal> add_message_key(std::string_view key, std::uint64_t now_m
 }
 
 // The packet leaves the part out if it is 0.
-std::string json_with_part(const Appended& appended, const FieldNames& words) {
+std::string json_with_part(const Appended& appended) {
   const auto or_null = [&](std::uint64_t number) {
     return appended.offset ? std::to_string(number) : "null";
   };
   return "{\"offset\":" + or_null(appended.offset.value_or(0)) +
-         ",\"count\":" + std::to_string(appended.count) + ",\"" + words.partition +
-         "\":" + or_null(appended.part) + "}\n";
+         ",\"count\":" + std::to_string(appended.count) + ",\"partition\":" + or_null(appended.part) + "}\n";
 }
 
 // What senders call a body of lines; whoever cannot choose the type says so in the query.
@@ -146,12 +143,11 @@ std::optional<Refusal> refuse_form(const Request& request, AppendCall append_cal
 }
 
 bool is_lines(const Request& request) {
+  const std::string_view query = target_of(request).query;
+  if (query_value(query, "lines")) return has_flag(query, "lines");
   const auto name = media_type_of(request);
-  const auto is_it = [&](std::string_view known) { return is_same_word(name, known); };
-  if (std::ranges::any_of(types_of_lines, is_it)) return true;
-  const std::string_view target = request.target;
-  const auto question = target.find('?');
-  return question != std::string_view::npos && query_value(target.substr(question + 1), "lines").has_value();
+  return std::ranges::any_of(types_of_lines,
+                             [&](std::string_view known) { return is_same_word(name, known); });
 }
 
 // A body of gzip takes time for its own bytes, too: each few of them may bring a table of codes.
@@ -184,7 +180,6 @@ std::optional<Refusal> unpack_whole(Request& request) {
 }
 
 asio::awaitable<Response> append_as(AppendCall call, Request request, Exchange& exchange) {
-  const FieldNames& words = vocabulary_of(request);
   const std::uint64_t now_ms = now_ms_at(exchange.service());
   std::optional<ReadAppend> read = read_small_append(request, call, now_ms);
   if (!read) {
@@ -203,9 +198,8 @@ asio::awaitable<Response> append_as(AppendCall call, Request request, Exchange& 
   };
   const Packet answer = co_await exchange.ask(std::move(question));
   const auto* appended = names_topic(call) ? std::get_if<Appended>(&answer) : nullptr;
-  Response response = appended != nullptr
-                          ? Response{200, "application/json", json_with_part(*appended, words), {}}
-                          : response_of(answer);
+  Response response = appended != nullptr ? Response{200, "application/json", json_with_part(*appended), {}}
+                                          : response_of(answer);
   if (const auto* stored = std::get_if<Appended>(&answer); stored != nullptr && stored->violations != 0)
     response.headers.push_back({"Bellwether-Warning", warning_of(stored->violations)});
   if (call == AppendCall::log_line && response.status == 200) {

@@ -21,8 +21,10 @@
 #include "api/http/problems_call.hpp"
 #include "api/http/query_names.hpp"
 #include "api/http/tokens_text.hpp"
+#include "api/http/topics/group_bodies.hpp"
 #include "api/http/topics/group_routes.hpp"
 #include "api/http/topics/job_routes.hpp"
+#include "api/http/topics/library_commit.hpp"
 #include "api/http/topics/topic_routes.hpp"
 #include "api/http/transaction_calls.hpp"
 #include "service/service.hpp"
@@ -109,127 +111,152 @@ Response page(const Target& target, Service&) {
   return response;
 }
 
-const std::map<std::string_view, std::string_view> older_paths = {
+// The steps of these calls are labels of metrics, and metrics keep their names so that users' dashboards go on working.
+const std::map<std::string_view, std::string_view> paths_in_metrics = {
     {"/v1/topics", "/v1/logs"},
-    {"/v1/topics/{topic}", "/v1/logs/{log}"},
-    {"/v1/topics/{topic}/messages", "/v1/logs/{log}/messages"},
+    {"/v1/topics/{topic}", "/v1/logs/*"},
+    {"/v1/topics/{topic}/messages", "/v1/logs/*/messages"},
     {"/v1/groups", "/v1/readers"},
-    {"/v1/groups/{group}", "/v1/readers/{reader}"},
-    {"/v1/groups/{group}/{topic}", "/v1/readers/{reader}/{log}"},
+    {"/v1/groups/{group}", "/v1/readers/*"},
+    {"/v1/groups/{group}/{topic}", "/v1/readers/*/*"},
 };
 
-const std::string log_read_parameters =
-    "offset,from,since,limit,follow,partition,part,group,reader,topic_id,log_id,local,uncommitted";
-const std::string topic_read_parameters = log_read_parameters + ",key,contains,before,value_bytes";
+using Body = CallInput::Body;
 
-// Adds a copy of each route that has an older path, so that both paths have the same handler and permission.
-std::vector<Route> with_older_paths(std::vector<Route> table) {
-  for (std::size_t at = 0; at < table.size(); ++at) {
-    const auto older = older_paths.find(table[at].path);
-    if (older == older_paths.end()) continue;
-    table.push_back(table[at]);
-    table.back().path = older->second;
-    if (table.back().traits.parameters == topic_read_parameters.c_str())
-      table.back().traits.parameters = log_read_parameters.c_str();
-  }
-  return table;
+constexpr CallInput any_input{.is_tolerant = true};
+constexpr Route::Traits judges_grant{.judges_grant = true};
+
+constexpr CallInput messages_body(std::string_view parameters, std::string_view advice = {}) {
+  return {.parameters = parameters, .body = Body::required, .advice = advice};
 }
 
-Route worker_route(std::string_view path, const char* parameters) {
-  return {path, Method::post, Right::read, call_jobs, {.needs_body = false, .parameters = parameters}};
+constexpr CallInput json_body(std::string_view fields) { return {.fields = fields, .body = Body::required}; }
+
+Route worker_route(std::string_view path, std::string_view parameters) {
+  return {path, Method::post, Right::read, call_jobs, {parameters}};
 }
 
-const std::vector<Route> all = with_older_paths({
-    Route{"/healthz", Method::get, Right::none, health, {.is_probe = true}},
-    Route{"/readyz", Method::get, Right::none, readiness, {.is_probe = true, .has_verbose = true}},
-    Route{"/metrics", Method::get, Right::token, scrape},
+// tests/unit/api/http/openapi_test.cpp compares this table with openapi.json.
+const std::vector<Route> all = {
+    Route{"/healthz", Method::get, Right::none, health, any_input, {.is_probe = true}},
+    Route{"/readyz", Method::get, Right::none, readiness, any_input, {.is_probe = true, .has_verbose = true}},
+    Route{"/metrics", Method::get, Right::token, scrape, any_input},
     Route{"/v1/status", Method::get, Right::token, status},
     Route{"/v1/members", Method::get, Right::token, members},
     Route{"/v1/leader", Method::get, Right::token, leader},
-    Route{"/v1/problems",
-          Method::get,
-          Right::token,
-          list_problems,
-          {.judges_grant = true, .parameters = "topic,group,after,scope"}},
-    Route{"/v1/silences",
-          Method::put,
-          Right::operate,
-          change_silence,
-          {.needs_body = false, .parameters = "kind,subject,for,pause,reason"}},
-    Route{"/v1/silences", Method::remove, Right::operate, change_silence, {.parameters = "kind,subject"}},
+    Route{
+        "/v1/problems", Method::get, Right::token, list_problems, {"topic,group,after,scope"}, judges_grant},
+    Route{"/v1/silences", Method::put, Right::operate, change_silence, {"kind,subject,for,pause,reason"}},
+    Route{"/v1/silences", Method::remove, Right::operate, change_silence, {"kind,subject"}},
     Route{"/v1/messages",
           Method::get,
           Right::read,
           read_messages,
-          {.parameters = "offset,from,since,limit,follow,partition"}},
-    Route{"/v1/messages", Method::post, Right::append, append_messages, {.parameters = "lines"}},
-    Route{"/api/v1/log", Method::post, Right::append, append_log_line, {.parameters = ""}},
+          {.parameters = "offset,since,limit,follow",
+           .advice = "it takes offset, since, limit and follow; /v1/topics/messages/messages takes more"}},
+    Route{
+        "/v1/messages", Method::post, Right::append, append_messages,
+        messages_body("lines", "it takes lines; /v1/topics/messages/messages also takes partition and key")},
+    Route{"/api/v1/log",
+          Method::post,
+          Right::append,
+          append_log_line,
+          {.body = Body::required, .is_tolerant = true}},
     Route{"/v1/openapi.json", Method::get, Right::token, description},
     Route{"/v1/elections", Method::get, Right::token, elections},
     Route{"/v1/tokens", Method::get, Right::operate, tokens},
     Route{"/v1/token", Method::get, Right::token, own_token},
     Route{login_path, Method::get, Right::none, describe_login},
-    Route{login_path, Method::post, Right::none, relay_login},
-    Route{"/", Method::get, Right::none, page},
-    Route{"/dashboard/{file}", Method::get, Right::none, page},
-    Route{"/v1/producers", Method::post, Right::append, register_producer, {.needs_body = false}},
+    Route{login_path, Method::post, Right::none, relay_login, json_body(login_fields)},
+    Route{"/", Method::get, Right::none, page, any_input},
+    Route{"/dashboard/{file}", Method::get, Right::none, page, any_input},
+    Route{"/v1/producers", Method::post, Right::append, register_producer},
     Route{"/v1/transactions",
           Method::get,
           Right::token,
           list_transactions,
-          {.judges_grant = true, .parameters = "local,limit,topic"}},
-    Route{"/v1/transactions/{id}", Method::remove, Right::token, abort_transaction, {.judges_grant = true}},
-    Route{"/v1/topics",
-          Method::get,
-          Right::token,
-          list_logs,
-          {.judges_grant = true, .parameters = "local,brief"}},
-    Route{"/v1/topics/{topic}",
-          Method::get,
-          Right::token,
-          show_log,
-          {.judges_grant = true, .parameters = "local,brief,defaults"}},
+          {"local,limit,topic"},
+          judges_grant},
+    Route{"/v1/transactions/{id}", Method::remove, Right::token, abort_transaction, {}, judges_grant},
+    Route{"/v1/topics", Method::get, Right::token, list_logs, {"local,brief"}, judges_grant},
+    Route{"/v1/topics/{topic}", Method::get, Right::token, show_log, {"local,brief,defaults"}, judges_grant},
     Route{"/v1/topics/{topic}",
           Method::put,
           Right::token,
           put_log,
-          {.needs_body = false, .judges_grant = true, .parameters = "brief"}},
-    Route{"/v1/topics/{topic}", Method::remove, Right::manage, remove_log, {.parameters = ""}},
-    Route{"/v1/topics/{topic}/records", Method::remove, Right::manage, empty_topic, {.parameters = ""}},
+          {"brief,defaults", topic_fields, Body::optional},
+          judges_grant},
+    Route{"/v1/topics/{topic}",
+          Method::remove,
+          Right::manage,
+          remove_log,
+          {.advice = "it can only delete the whole topic"}},
+    Route{"/v1/topics/{topic}/records",
+          Method::remove,
+          Right::manage,
+          empty_topic,
+          {.advice = "it can only delete all messages of the topic"}},
     Route{"/v1/topics/{topic}/messages",
           Method::get,
           Right::read,
           read_log_messages,
-          {.parameters = topic_read_parameters.c_str()}},
-    Route{"/v1/topics/{topic}/messages",
-          Method::post,
-          Right::append,
-          append_to_log,
-          {.parameters = "lines,partition,part,key"}},
-    Route{"/v1/topics/{topic}/records",
-          Method::post,
-          Right::append,
-          append_records,
-          {.parameters = "partition,part"}},
+          {"offset,since,group,partition,limit,follow,key,contains,before,value_bytes,topic_id,local,"
+           "uncommitted"}},
+    Route{"/v1/topics/{topic}/messages", Method::post, Right::append, append_to_log,
+          messages_body("lines,partition,key")},
+    Route{"/v1/topics/{topic}/records", Method::post, Right::append, append_records,
+          messages_body("partition")},
+    Route{"/v1/groups", Method::get, Right::token, list_readers, {"local"}, judges_grant},
+    Route{"/v1/groups/{group}", Method::get, Right::token, show_reader, {"local,jobs,idle"}, judges_grant},
+    Route{"/v1/groups/{group}", Method::put, Right::read, configure_group, json_body(group_fields)},
     Route{
-        "/v1/groups", Method::get, Right::token, list_readers, {.judges_grant = true, .parameters = "local"}},
-    Route{"/v1/groups/{group}",
-          Method::get,
-          Right::token,
-          show_reader,
-          {.judges_grant = true, .parameters = "local,jobs,idle"}},
-    Route{"/v1/groups/{group}", Method::put, Right::read, configure_group, {.parameters = ""}},
-    Route{"/v1/groups/{group}", Method::remove, Right::read, remove_reader, {.parameters = ""}},
-    Route{
-        "/v1/groups/{group}/{topic}", Method::remove, Right::read, remove_group_offsets, {.parameters = ""}},
-    Route{"/v1/groups/{group}/{topic}", Method::put, Right::read, move_reader, {.parameters = ""}},
+        "/v1/groups/{group}",
+        Method::remove,
+        Right::read,
+        remove_reader,
+        {.advice = "it can only delete the whole group; DELETE /v1/groups/GROUP/TOPIC spares other topics"}},
+    Route{"/v1/groups/{group}/{topic}",
+          Method::remove,
+          Right::read,
+          remove_group_offsets,
+          {.advice = "it can only delete the offsets of all partitions"}},
+    Route{"/v1/groups/{group}/{topic}", Method::put, Right::read, move_reader, json_body(offset_fields)},
     worker_route("/v1/groups/{group}/{topic}/take", "limit,wait"),
     worker_route("/v1/groups/{group}/{topic}/accept", "receipt"),
     worker_route("/v1/groups/{group}/{topic}/release", "receipt,reason,delay,unstarted"),
     worker_route("/v1/groups/{group}/{topic}/reject", "receipt,reason"),
     worker_route("/v1/groups/{group}/{topic}/renew", "receipt"),
     worker_route("/v1/groups/{group}/{topic}/claim", "holder,for"),
-});
+    Route{library_commit_path, Method::put, Right::read, commit_for_library,
+          json_body(library_commit_fields)},
+};
+
+struct HostedCall {
+  std::string_view path;
+  Method method = Method::get;
+  CallInput input;
+};
+
+// Consul's front end applies `token`, `dc` and `pretty` to all of its calls.
+constexpr CallInput overview_input{"limit,stale,token,dc,pretty"};
+
+constexpr std::array hosted = {
+    HostedCall{"/v1/decode", Method::post, {"local", "values", Body::required}},
+    HostedCall{"/v1/services", Method::get, overview_input},
+    HostedCall{"/v1/hosts", Method::get, overview_input},
+    HostedCall{"/v1/locks", Method::get, overview_input},
+    HostedCall{"/v1/leases", Method::get, overview_input},
+    HostedCall{"/v1/hosts/{name}",
+               Method::put,
+               {.parameters = "address,former,token,dc,pretty", .body = Body::optional}},
+    HostedCall{"/v1/hosts/{name}", Method::remove, {"address,sessions,token,dc,pretty"}},
+};
+
+// A PUT of a file, by curl -T, is the same as a POST here.
+bool serves(Method listed, Method sent) {
+  return listed == sent || (listed == Method::get && sent == Method::head) ||
+         (listed == Method::post && sent == Method::put);
+}
 
 // A word in braces stands for any one name, an empty one too. Whether there is such a thing is looked up when the call is answered.
 bool fits(std::string_view path, std::string_view pattern) {
@@ -272,7 +299,7 @@ Response options(const Target& target, Service&) {
 }
 
 // Every path takes OPTIONS. Its time is counted as the session's own.
-const Route options_route{"*", Method::options, Right::none, options, {}, StepName("HTTP")};
+const Route options_route{"*", Method::options, Right::none, options, any_input, {}, StepName("HTTP")};
 
 // A client that goes through a proxy sends the whole address.
 std::string_view without_origin(std::string_view target) {
@@ -285,8 +312,7 @@ std::string_view without_origin(std::string_view target) {
 }  // namespace
 
 StepName step_of(Method method, std::string_view path) {
-  // The name is a label of metrics, so it keeps its older spelling.
-  if (const auto older = older_paths.find(path); older != older_paths.end()) path = older->second;
+  if (const auto label = paths_in_metrics.find(path); label != paths_in_metrics.end()) path = label->second;
   std::string name = std::string(name_of(method)) + " " + std::string(path.substr(0, path.find("{file}")));
   for (auto brace = name.find('{'); brace != std::string::npos; brace = name.find('{'))
     name.replace(brace, name.find('}') + 1 - brace, "*");
@@ -294,6 +320,13 @@ StepName step_of(Method method, std::string_view path) {
 }
 
 std::span<const Route> routes() { return all; }
+
+const CallInput& hosted_input(Method method, std::string_view path) {
+  for (const HostedCall& call : hosted) {
+    if (serves(call.method, method) && fits(path, call.path)) return call.input;
+  }
+  return any_input;
+}
 
 Target target_of(const Request& request) {
   const auto target = without_origin(request.target);
@@ -313,16 +346,23 @@ std::variant<const Route*, Refusal> resolve(const Request& request) {
         path.starts_with("/ui") ? "the dashboard is at /" : "GET /v1/openapi.json lists the endpoints");
   }
   if (request.method == Method::options) return &options_route;
-  const auto method = request.method == Method::head ? Method::get : request.method;
   for (const Route& route : all) {
-    // A PUT of a file, by curl -T, is the same as a POST here.
-    const bool takes_it = route.method == method || (route.method == Method::post && method == Method::put);
-    if (route.path == pattern && takes_it) return &route;
+    if (route.path == pattern && serves(route.method, request.method)) return &route;
   }
   auto refusal = refuse(405, ErrorCode::unknown_type, "this method is not allowed for " + std::string(path));
   refusal.allowed = allowed_at(pattern);
   refusal.why.hint = "use one of " + refusal.allowed;
   return refusal;
+}
+
+std::variant<const Route*, Refusal> resolve_checked(const Request& request, bool is_of_front_end) {
+  auto resolved = is_of_front_end ? nullptr : resolve(request);
+  const auto* route = std::get_if<const Route*>(&resolved);
+  if (route == nullptr) return resolved;
+  const Target target = target_of(request);
+  const CallInput& input = is_of_front_end ? hosted_input(request.method, target.path) : (*route)->input;
+  if (auto refusal = refuse_unapplied(input, target.query, request.body())) return *std::move(refusal);
+  return resolved;
 }
 
 }  // namespace bellwether::http

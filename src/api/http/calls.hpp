@@ -9,6 +9,7 @@
 #include <variant>
 
 #include "access/grant.hpp"
+#include "api/http/call_input.hpp"
 #include "api/http/request.hpp"
 #include "api/http/response.hpp"
 #include "base/step_name.hpp"
@@ -27,7 +28,7 @@ struct Target {
 };
 Target target_of(const Request& request);
 
-// Returns the name under which the time for a call is counted, such as "GET /v1/status" or "GET /v1/logs/*/messages".
+// Returns the name under which the time for a call is counted, such as "GET /v1/status" or "DELETE /v1/transactions/*".
 StepName step_of(Method method, std::string_view path);
 
 struct Route {
@@ -37,17 +38,15 @@ struct Route {
   struct Traits {
     bool is_probe = false;     // load balancers ask it
     bool has_verbose = false;  // ?verbose tells more
-    bool needs_body = true;    // if it is a POST or a PUT
     // Every token may ask, and the handler looks at what it allows.
     bool judges_grant = false;
-    // Query parameters that are not in this list are reported (ignored_parameters.hpp), unless it is null.
-    const char* parameters = nullptr;
   };
 
   std::string_view path;  // a word in braces stands for one name
   Method method = Method::get;
   access::Right right;  // what it needs at a closed node; without a default, so that none is forgotten
   std::variant<AtOnce, Later> handler;
+  CallInput input = {};
   Traits traits = {};
   StepName step = step_of(method, path);
 };
@@ -56,5 +55,10 @@ std::span<const Route> routes();
 
 // The route is never null.
 std::variant<const Route*, Refusal> resolve(const Request& request);
+// Also refuses whatever the call does not apply (call_input.hpp). The route is null for a call of a front end.
+std::variant<const Route*, Refusal> resolve_checked(const Request& request, bool is_of_front_end);
+
+// Front ends serve some calls of our own API, because they have the data. Their other calls take any input.
+const CallInput& hosted_input(Method method, std::string_view path);
 
 }  // namespace bellwether::http

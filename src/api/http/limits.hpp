@@ -17,6 +17,9 @@ constexpr std::size_t body_bytes_max = bellwether::limits::client_body_bytes_max
 
 // The body of a call that changes a log or moves a reader. An offset for each of 256 parts fits.
 constexpr std::size_t json_body_bytes_max = 16 * bellwether::limits::kib;
+// A client may send back the description of a topic with 256 partitions, and indent it.
+constexpr std::size_t topic_body_bytes_max = 64 * bellwether::limits::kib;
+constexpr std::size_t json_body_values_max = 4'096;
 
 // In front of a line, from a stream of lines that was idle. Many readers take no line of more than 64 KiB.
 constexpr std::size_t blanks_per_line_max = 32 * bellwether::limits::kib;

@@ -42,40 +42,31 @@ Result<std::shared_ptr<Logins>> logins_for(const Request& request, const Exchang
   return logins;
 }
 
-tl::expected<Logins::TokenRequest, Refusal> read_token_request(std::string_view body) {
-  constexpr std::string_view hint = "send code, code_verifier and redirect_uri, or only refresh_token";
-  const auto object = parse_object(body,
-                                   {{"code"},
-                                    {"code_verifier"},
-                                    {"redirect_uri"},
-                                    {"refresh_token"},
-                                    {"client"},
-                                    {"code_challenge"},
-                                    {"device_code"}},
-                                   hint);
-  if (!object) return tl::unexpected(object.error());
-  for (const auto& [name, value] : object->get_ref<const nlohmann::json::object_t&>()) {
+constexpr std::string_view login_hint = "send code, code_verifier and redirect_uri, or only refresh_token";
+
+tl::expected<Logins::TokenRequest, Refusal> read_token_request(const nlohmann::json& object) {
+  for (const auto& [name, value] : object.get_ref<const nlohmann::json::object_t&>()) {
     if (!value.is_string() || value.get_ref<const std::string&>().empty())
-      return not_understood('"' + name + "\" is empty or not a string", hint);
+      return not_understood('"' + name + "\" is empty or not a string", login_hint);
   }
   const auto has_only = [&object](std::initializer_list<const char*> names) {
-    return object->size() == names.size() &&
-           std::ranges::all_of(names, [&](const char* name) { return object->contains(name); });
+    return object.size() == names.size() &&
+           std::ranges::all_of(names, [&](const char* name) { return object.contains(name); });
   };
   const bool is_from_terminal =
-      object->value("client", "") == "terminal" &&
+      object.value("client", "") == "terminal" &&
       (has_only({"client", "code_challenge"}) || has_only({"client", "device_code", "code_verifier"}) ||
        has_only({"client", "refresh_token"}));
   if (!is_from_terminal && !has_only({"code", "code_verifier", "redirect_uri"}) &&
       !has_only({"refresh_token"}))
-    return not_understood("the body has the wrong set of fields", hint);
-  return Logins::TokenRequest{object->value("code", ""),
-                              object->value("code_verifier", ""),
-                              object->value("redirect_uri", ""),
-                              object->value("refresh_token", ""),
+    return not_understood("the body has the wrong set of fields", login_hint);
+  return Logins::TokenRequest{object.value("code", ""),
+                              object.value("code_verifier", ""),
+                              object.value("redirect_uri", ""),
+                              object.value("refresh_token", ""),
                               is_from_terminal,
-                              object->value("code_challenge", ""),
-                              object->value("device_code", "")};
+                              object.value("code_challenge", ""),
+                              object.value("device_code", "")};
 }
 
 Response progress_of_login(const Logins::Tokens& tokens) {
@@ -120,9 +111,11 @@ asio::awaitable<Response> describe_login(Request request, Manner& /*manner*/, Ex
 asio::awaitable<Response> relay_login(Request request, Manner& manner, Exchange& exchange) {
   // The length of a compressed response could tell an eavesdropper something about the tokens in it.
   manner.gzip = false;
+  const auto body = parse_object(request.body(), login_fields, login_hint);
+  if (!body) co_return uncached(response_of(body.error()));
   const auto logins = logins_for(request, exchange);
   if (!logins) co_return login_failure(logins.error());
-  auto wanted = read_token_request(request.body());
+  auto wanted = read_token_request(*body);
   if (const auto offer = (*logins)->single_sign_on(); !offer && !(wanted && wanted->is_from_terminal))
     co_return login_failure(offer.error());
   if (!wanted) co_return uncached(response_of(wanted.error()));

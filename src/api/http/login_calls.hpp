@@ -15,6 +15,8 @@
 namespace bellwether::http {
 
 constexpr std::string_view login_path = "/v1/login";
+constexpr std::string_view login_fields =
+    "code,code_verifier,redirect_uri,refresh_token,client,code_challenge,device_code";
 
 asio::awaitable<Response> describe_login(Request request, Manner& manner, Exchange& exchange);
 asio::awaitable<Response> relay_login(Request request, Manner& manner, Exchange& exchange);

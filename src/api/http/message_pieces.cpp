@@ -37,8 +37,7 @@ std::size_t count_of(const LogMessages& messages) {
 
 // This part of a stream moves to a worker with a large piece, and comes back with the text.
 struct TextMaker {
-  explicit TextMaker(const MessageQuery& query)
-      : text(query.as_events, query.tail.from, *query.words, query.selection) {}
+  explicit TextMaker(const MessageQuery& query) : text(query.as_events, query.tail.from, query.selection) {}
 
   std::string pack(std::string plain, bool is_end = false) {
     if (!compressor || (plain.empty() && !is_end)) return plain;

@@ -1,7 +1,6 @@
 #include "api/http/message_query.hpp"
 
 #include <algorithm>
-#include <array>
 #include <chrono>
 #include <cstdint>
 #include <limits>
@@ -17,16 +16,6 @@
 
 namespace bellwether::http {
 namespace {
-
-constexpr std::array<std::string_view, 5> names = {"offset", "from", "since", "limit", "follow"};
-constexpr std::array<std::string_view, 13> names_for_logs = {
-    "offset", "partition", "group",  "topic_id", "from",  "since",      "limit",
-    "follow", "part",      "reader", "log_id",   "local", "uncommitted"};
-
-// Returns the spelling in which the query has a parameter. The older one wins, as it did when the other was unknown.
-std::string_view spelling_in(std::string_view query, std::string_view name, std::string_view older_name) {
-  return query_value(query, older_name) ? older_name : name;
-}
 
 Refusal wrong(std::string_view name, std::string_view needed) {
   return refuse(400, ErrorCode::bad_packet, std::string(name) + " has to be " + std::string(needed));
@@ -49,17 +38,16 @@ std::string with_blanks(std::string text) {
 }
 
 std::optional<Refusal> read_place(std::string_view query, std::uint64_t now_ms, ReadFrom& from) {
-  const auto name = spelling_in(query, "offset", "from");
-  const auto place = query_value(query, name);
+  const auto place = query_value(query, "offset");
   const auto since = query_value(query, "since");
   if (place && since) {
-    return refuse(400, ErrorCode::bad_packet, "the query has both " + std::string(name) + " and since",
+    return refuse(400, ErrorCode::bad_packet, "the query has both offset and since",
                   "send one of them, not both");
   }
   if (!place && !since) return std::nullopt;
   const auto read = place ? settings::read_from(percent_decoded(*place))
                           : read_since(with_blanks(percent_decoded(*since)), now_ms);
-  if (!read && place) return wrong(name, "an offset, -10 for the last ten messages, earliest or latest");
+  if (!read && place) return wrong("offset", "an offset, -10 for the last ten messages, earliest or latest");
   if (!read) return wrong("since", "a time, 2026-12-18T10:00Z, or how long ago it was, 10m");
   from = *read;
   return std::nullopt;
@@ -73,11 +61,7 @@ std::optional<Refusal> read_manner(const Request& request, std::string_view quer
     asked.tail.limit = number_of(*text);
     if (!asked.tail.limit) return wrong("limit", "a number of messages");
   }
-  if (const auto text = query_value(query, "follow")) {
-    const auto follow = flag_of(*text);
-    if (!follow) return wrong("follow", "true or false");
-    asked.tail.follow = *follow;
-  }
+  if (query_value(query, "follow")) asked.tail.follow = has_flag(query, "follow");
   return std::nullopt;
 }
 
@@ -96,9 +80,8 @@ std::vector<Offset> offsets_in(std::string_view list, std::optional<Offset> (*re
 }
 
 std::optional<Refusal> read_place_in_parts(std::string_view query, std::uint64_t now_ms, ReadRequest& read) {
-  const auto from_name = spelling_in(query, "offset", "from");
-  const auto from = query_value(query, from_name);
-  const auto reader = query_value(query, spelling_in(query, "group", "reader"));
+  const auto from = query_value(query, "offset");
+  const auto reader = query_value(query, "group");
   const int places =
       int{from.has_value()} + int{reader.has_value()} + int{query_value(query, "since").has_value()};
   if (places > 1) {
@@ -112,7 +95,7 @@ std::optional<Refusal> read_place_in_parts(std::string_view query, std::uint64_t
   } else if (const std::string list = percent_decoded(from.value_or(""));
              list.find(',') != std::string::npos) {
     read.offsets = offsets_in(list, number_of);
-    if (read.offsets.empty()) return wrong(from_name, "an offset for each partition, as in 18,5,0");
+    if (read.offsets.empty()) return wrong("offset", "an offset for each partition, as in 18,5,0");
   } else if (places > 0) {
     return read_place(query, now_ms, read.from.emplace());
   }
@@ -159,22 +142,17 @@ Result<ReadFrom> read_since(const std::string& text, std::uint64_t now_ms) {
 }
 
 std::optional<Refusal> read_part(std::string_view query, std::optional<std::uint32_t>& part) {
-  const auto name = spelling_in(query, "partition", "part");
-  const auto text = query_value(query, name);
+  const auto text = query_value(query, "partition");
   if (!text) return std::nullopt;
   const auto number = number_of(*text);
-  if (!number || *number >= bellwether::limits::log_parts_max) return wrong(name, "a number from 0 to 255");
+  if (!number || *number >= bellwether::limits::log_parts_max)
+    return wrong("partition", "a number from 0 to 255");
   part = static_cast<std::uint32_t>(*number);
   return std::nullopt;
 }
 
 std::variant<MessageQuery, Refusal> read_message_query(const Request& request, std::string_view query,
                                                        std::uint64_t now_ms) {
-  if (auto misspelt = refuse_misspelt(query, names)) return *std::move(misspelt);
-  if (query_value(query, "group") || query_value(query, "partition").value_or("0") != "0") {
-    return refuse(400, ErrorCode::bad_packet, "/v1/messages takes neither group nor partition",
-                  "use /v1/topics/messages/messages");
-  }
   MessageQuery asked;
   asked.tail.details = true;
   if (auto refusal = read_place(query, now_ms, asked.tail.from)) return *std::move(refusal);
@@ -190,32 +168,22 @@ std::variant<MessageQuery, Refusal> read_message_query(const Request& request, s
 
 std::variant<MessageQuery, Refusal> read_log_query(const Request& request, std::string log,
                                                    std::string_view query, std::uint64_t now_ms) {
-  if (auto misspelt = refuse_misspelt(query, names_for_logs)) return *std::move(misspelt);
   MessageQuery asked;
   if (auto refusal = read_manner(request, query, asked)) return *std::move(refusal);
   ReadRequest read{.log = std::move(log), .limit = asked.tail.limit, .follow = asked.tail.follow};
   if (auto refusal = read_part(query, read.part)) return *std::move(refusal);
   if (auto refusal = read_place_in_parts(query, now_ms, read)) return *std::move(refusal);
-  const auto local = flag_of(query_value(query, "local").value_or("false"));
-  if (!local) return wrong("local", "true or false");
-  read.local = *local;
-  const auto uncommitted = flag_of(query_value(query, "uncommitted").value_or("false"));
-  if (!uncommitted) return wrong("uncommitted", "true or false");
-  read.uncommitted = *uncommitted;
-  const auto id_name = spelling_in(query, "topic_id", "log_id");
-  if (const auto text = query_value(query, id_name)) {
+  read.local = has_flag(query, "local");
+  read.uncommitted = has_flag(query, "uncommitted");
+  if (const auto text = query_value(query, "topic_id")) {
     const auto id = number_of(*text);
-    if (!id) return wrong(id_name, "the id that GET /v1/topics shows");
+    if (!id) return wrong("topic_id", "the id that GET /v1/topics shows");
     read.log_id = LogId{*id};
   }
   if (const auto last_seen = request.header("last-event-id"); asked.as_events && !last_seen.empty()) {
     if (auto refusal = go_on_behind(last_seen, read)) return *std::move(refusal);
   }
-  asked.words = &vocabulary_of(request);
-  // Earlier releases ignored these parameters at /v1/logs, and programs may rely on that.
-  if (asked.words == &standard_words) {
-    if (auto refusal = read_selection(query, read, asked.selection)) return *std::move(refusal);
-  }
+  if (auto refusal = read_selection(query, read, asked.selection)) return *std::move(refusal);
   asked.of_log = std::move(read);
   return asked;
 }

@@ -1,5 +1,5 @@
 // api/http/message_query.hpp: what a GET of messages asks for, from its query and headers.
-// Errors:  a value that cannot be understood and a name that was typed wrong, 400, naming it.
+// Errors:  a value that cannot be understood, 400, naming it.
 // Threads: no state.
 #pragma once
 
@@ -12,7 +12,6 @@
 #include "api/http/message_text.hpp"
 #include "api/http/request.hpp"
 #include "base/result.hpp"
-#include "protocol/field_names.hpp"
 
 namespace bellwether::http {
 
@@ -21,7 +20,6 @@ struct MessageQuery {
   bool as_events = false;  // server-sent events, which follow unless told not to; else NDJSON
   // A query for a named log has its request here, and of `tail` only `follow` counts then.
   std::optional<ReadRequest> of_log;
-  const FieldNames* words = &standard_words;
   Selection selection = {};
 
   bool is_search() const { return selection.filters() && !as_events && !tail.follow; }

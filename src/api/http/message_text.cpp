@@ -100,10 +100,10 @@ std::string StreamText::of(const LogMessages& messages) {
     if (as_events_) text.append(id_line()).append("data: ");
     const std::size_t size = message.value.value_or("").size();
     if (size > selection_.value_bytes.value_or(size)) {
-      lines.add_of_part(text, stamp, with_short_value(message, *selection_.value_bytes), *words_);
+      lines.add_of_part(text, stamp, with_short_value(message, *selection_.value_bytes));
       text.insert(text.rfind('}'), ",\"size\":" + std::to_string(size));
     } else {
-      lines.add_of_part(text, stamp, message, *words_);
+      lines.add_of_part(text, stamp, message);
     }
     if (as_events_) text += '\n';
   });

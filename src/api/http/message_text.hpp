@@ -8,7 +8,6 @@
 #include <utility>
 #include <vector>
 
-#include "protocol/field_names.hpp"
 #include "protocol/packets.hpp"
 #include "protocol/topic_message.hpp"
 
@@ -41,10 +40,8 @@ struct Selection {
 // goes on there. In front of message 0 that is -1.
 class StreamText {
  public:
-  StreamText(bool as_events, const ReadFrom& from, const FieldNames& words = older_words,
-             Selection selection = {})
+  StreamText(bool as_events, const ReadFrom& from, Selection selection = {})
       : selection_(std::move(selection)),
-        words_(&words),
         as_events_(as_events),
         names_place_(as_events && from.kind != ReadFrom::Kind::offset) {}
   std::string of(const Messages& messages);
@@ -71,7 +68,6 @@ class StreamText {
   Selection selection_;
   std::uint64_t scanned_ = 0;
   std::uint64_t selected_ = 0;
-  const FieldNames* words_;
   bool as_events_;
   bool names_place_;        // in the next piece
   std::size_t blanks_ = 0;  // in front of the next line

@@ -1,31 +1,33 @@
-// api/http/query_names.hpp: the names and values in the query of a URL, and names that were typed wrong.
+// api/http/query_names.hpp: the names and values in the query of a URL.
 // Threads: no state.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
-#include <span>
-#include <string>
 #include <string_view>
 
-#include "api/http/request.hpp"
-
 namespace bellwether::http {
+
+// Calls `visit` with each name and value until it returns false. Both are views of `query`, even if they are empty.
+template <typename Visit>
+void for_each_parameter(std::string_view query, Visit visit) {
+  while (!query.empty()) {
+    const auto parameter = query.substr(0, query.find('&'));
+    query.remove_prefix(std::min(parameter.size() + 1, query.size()));
+    const auto name = parameter.substr(0, parameter.find('='));
+    if (!visit(name, parameter.substr(std::min(name.size() + 1, parameter.size())))) return;
+  }
+}
 
 // Returns the value behind `name=` as it was sent, an empty one if the name has no =, or nullopt if `query` lacks the name.
 std::optional<std::string_view> query_value(std::string_view query, std::string_view name);
 
-// Return nullopt for a value that is no whole number, or is none of true, false, 1, 0 and nothing, which is true.
+// Returns nullopt unless the value is a whole number.
 std::optional<std::uint64_t> number_of(std::string_view value);
+// Takes true, 1, yes, on or nothing, and false, 0, no or off, in any case. Returns nullopt for another value.
 std::optional<bool> flag_of(std::string_view value);
-
-// Returns a refusal if some name in `query` looks like a mistyped one of `known`: if the two differ by one letter, by a swap
-// of two letters or by their case. Without that name the answer would not be what the client asked for. Any other unknown name
-// is ignored, since clients and proxies add names of their own.
-std::optional<Refusal> refuse_misspelt(std::string_view query, std::span<const std::string_view> known);
-
-// Returns the first few names in `query` that have no effect, because they are repeated or not in `known`. Both
-// `known` and the result are lists with commas, and the result is safe for a header or a log line.
-std::string ignored_names(std::string_view query, std::string_view known);
+// Returns true if the query sets the flag. refuse_unapplied() has checked its value.
+bool has_flag(std::string_view query, std::string_view name);
 
 }  // namespace bellwether::http

@@ -45,7 +45,7 @@ bool needs_body(const Request& request) {
   const auto* found = std::get_if<const Route*>(&resolved);
   // A front end may accept a PUT without a body, as one with an empty value.
   if (found == nullptr) return request.method != Method::put;
-  return (*found)->traits.needs_body;
+  return (*found)->input.body == CallInput::Body::required;
 }
 
 bool brings_a_body(const llhttp_t& parser) {

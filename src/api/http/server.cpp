@@ -10,7 +10,7 @@ std::shared_ptr<transport::Session> Server::make(transport::Stream stream, trans
                                                  std::shared_ptr<transport::MemoryBudget> memory) {
   Permission permission(keyring_, standing);
   return std::make_shared<Session>(std::move(stream), service_, limits_, std::move(memory), front_end_,
-                                   std::move(permission), ignored_, exposures_);
+                                   std::move(permission), exposures_);
 }
 
 }  // namespace bellwether::http

@@ -8,7 +8,6 @@
 #include "access/keyring.hpp"
 #include "api/http/exposure_log.hpp"
 #include "api/http/front_end.hpp"
-#include "api/http/ignored_parameters.hpp"
 #include "service/service.hpp"
 #include "transport/limits.hpp"
 #include "transport/session.hpp"
@@ -31,7 +30,6 @@ class Server : public transport::SessionMaker {
   transport::ConnectionLimits limits_;
   std::shared_ptr<FrontEnd> front_end_;
   std::shared_ptr<const access::Keyring> keyring_;
-  std::shared_ptr<IgnoredParameters> ignored_ = std::make_shared<IgnoredParameters>();
   std::shared_ptr<ExposureLog> exposures_ = std::make_shared<ExposureLog>();
 };
 

@@ -55,7 +55,7 @@ void note_probe(service::Service& service, const std::string& ip, const Request&
 Session::Session(transport::Stream stream, service::Service& service,
                  const transport::ConnectionLimits& limits, std::shared_ptr<transport::MemoryBudget> memory,
                  std::shared_ptr<FrontEnd> front_end, Permission permission,
-                 std::shared_ptr<IgnoredParameters> ignored, std::shared_ptr<ExposureLog> exposures)
+                 std::shared_ptr<ExposureLog> exposures)
     : socket_(std::move(stream)),
       service_(service),
       front_end_(std::move(front_end)),
@@ -66,7 +66,6 @@ Session::Session(transport::Stream stream, service::Service& service,
       read_deadline_(socket_.get_executor(), [this] { on_late(); }),
       request_began_(Clock::now()),
       memory_(std::move(memory), [this] { give_way(); }),
-      ignored_(std::move(ignored)),
       exposures_(std::move(exposures)) {
   if (permission_.accepts_jwts()) parser_.allow_token_in_target(access::jwt_bytes_max);
 }
@@ -272,8 +271,7 @@ asio::awaitable<std::optional<Refusal>> Session::verify_jwt(const Request& reque
 std::variant<const Route*, Refusal> Session::route(const Request& request) {
   auto is_own_name = [this](std::string_view host) { return service_.is_known_as(host); };
   if (auto refusal = refuse_from_elsewhere(request, is_own_name)) return *std::move(refusal);
-  if (front_end_ && front_end_->has(target_of(request).path)) return nullptr;
-  return resolve(request);
+  return resolve_checked(request, front_end_ && front_end_->has(target_of(request).path));
 }
 
 asio::awaitable<bool> Session::serve(Request request) {
@@ -317,9 +315,7 @@ asio::awaitable<bool> Session::serve(Request request) {
     if (response.pieces) manner.gzip = false;
   } else if (const auto* later = std::get_if<Route::Later>(&own->handler)) {
     request.client = client();
-    std::string ignored = ignored_->report(*own, request, service_);
     response = co_await (*later)(std::move(request), manner, *this);
-    if (!ignored.empty()) response.headers.push_back({"Bellwether-Ignored", std::move(ignored)});
   } else {
     if (own->path == "/readyz") note_probe(service_, client(), request);
     response = std::get<Route::AtOnce>(own->handler)(target_of(request), service_);

@@ -19,7 +19,6 @@
 #include "api/http/calls.hpp"
 #include "api/http/exchange.hpp"
 #include "api/http/front_end.hpp"
-#include "api/http/ignored_parameters.hpp"
 #include "api/http/permission.hpp"
 #include "api/http/read_deadline.hpp"
 #include "api/http/request_parser.hpp"
@@ -41,8 +40,7 @@ class Session : public transport::Session, private Exchange, public std::enable_
  public:
   Session(transport::Stream stream, service::Service& service, const transport::ConnectionLimits& limits,
           std::shared_ptr<transport::MemoryBudget> memory, std::shared_ptr<FrontEnd> front_end,
-          Permission permission, std::shared_ptr<IgnoredParameters> ignored,
-          std::shared_ptr<ExposureLog> exposures);
+          Permission permission, std::shared_ptr<ExposureLog> exposures);
   void start() override;
   void close() override;
   void dismiss() override;
@@ -110,7 +108,6 @@ class Session : public transport::Session, private Exchange, public std::enable_
   ReadDeadline read_deadline_;
   std::chrono::steady_clock::time_point request_began_;
   transport::MemoryBudget::Part memory_;
-  const std::shared_ptr<IgnoredParameters> ignored_;
   const std::shared_ptr<ExposureLog> exposures_;
   // A large write keeps its share until its response is ready.
   std::optional<transport::Admission::Share> share_;

@@ -1,7 +1,6 @@
 #include "api/http/transaction_calls.hpp"
 
 #include <algorithm>
-#include <array>
 #include <map>
 #include <optional>
 #include <string>
@@ -102,9 +101,7 @@ void respond_with_transactions(const TopicCall::Ptr& call, OpenTransactions sour
 }
 
 void begin_to_list_transactions(const TopicCall::Ptr& call) {
-  constexpr std::array<std::string_view, 3> known = {"limit", "topic", "local"};
   const std::string_view query = target_of(call->request()).query;
-  if (const auto refusal = refuse_misspelt(query, known)) return call->refuse(*refusal);
   OpenTransactions source{call->grant()};
   if (const auto topic = query_value(query, "topic")) source.topic = percent_decoded(*topic);
   if (const auto text = query_value(query, "limit")) {

@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "api/http/call_input.hpp"
 #include "api/http/query_names.hpp"
 #include "api/registry/limits.hpp"
 #include "base/ascii.hpp"
@@ -122,8 +123,6 @@ Parameters read_parameters(std::string_view query) {
   if (query.empty()) return {};
   const auto value = [query](std::string_view name) { return http::query_value(query, name).value_or(""); };
   const auto flag = [&](std::string_view name) { return ascii::equals_ignoring_case(value(name), "true"); };
-  // This parameter belongs to /v1/decode, so it has the spellings of the rest of /v1.
-  const auto local = http::query_value(query, "local");
   Parameters parameters{.deleted = flag("deleted"),
                         .deleted_only = flag("deletedOnly"),
                         .latest_only = flag("latestOnly"),
@@ -134,7 +133,8 @@ Parameters read_parameters(std::string_view query) {
                         .verbose = flag("verbose"),
                         .unused = flag("unused"),
                         .serialized = value("format") == "serialized",
-                        .local = local && http::flag_of(*local).value_or(false),
+                        // This parameter belongs to /v1/decode, so it has the spellings of the rest of /v1.
+                        .local = http::has_flag(query, "local"),
                         .subject_prefix = read_subject_prefix(query),
                         .offset = leading_integer<std::size_t>(value("offset"))};
   // Clients send -1 for no limit.
@@ -222,6 +222,10 @@ Checked<Mode> read_mode_request(std::string_view body) {
 Checked<std::vector<std::string>> read_decode_request(std::string_view body) {
   const auto object = parse_object(body, Code::bad_request);
   if (!object) return tl::unexpected(object.error());
+  for (const auto& [name, value] : object->get_ref<const Json::object_t&>()) {
+    if (const auto refusal = http::refuse_unknown_field(name, "values"))
+      return reject_as(Code::bad_request, refusal->why);
+  }
   const Json& list = field_in(*object, "values");
   if (!list.is_array() || list.size() > decoded_values_max) {
     return reject(Code::bad_request, "values must be a list of at most " +

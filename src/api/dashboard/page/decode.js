@@ -4,8 +4,6 @@ import { toBase64 } from "./bytes.js";
 
 const batchValuesMax = 1000, batchBytesMax = 256 * 1024, valueBytesMax = 2 * 1024 * 1024;
 
-export const noRegistry = "This member has an older release without a schema registry.";
-
 // A serializer begins its output with a zero byte and the schema's id, which has four bytes and is not 0.
 export const namesSchema = (bytes) => bytes?.length >= 5 && bytes[0] === 0 && bytes.slice(1, 5).some(Boolean);
 
@@ -32,7 +30,7 @@ export async function decodeAll(values) {
       rest = rest.slice(some.length);
     }
   } catch (failure) {
-    const error = failure.status === 404 ? noRegistry : failure.status ? failure.message : "This member did not respond.";
+    const error = failure.status ? failure.message : "This member did not respond.";
     for (const value of rest) results.set(value, { error });
   }
   return results;

@@ -2,7 +2,6 @@
 import { addressOf, go } from "./address.js";
 import { get, path } from "./ask.js";
 import { fromText, showBytes } from "./bytes.js";
-import { noRegistry } from "./decode.js";
 import { html, patch } from "./dom.js";
 import { badge, bar, button, card, entry, link, stack } from "./widgets.js";
 import { visible } from "./words.js";
@@ -49,11 +48,8 @@ function showVersion(topic, subjects, { subject, version, versions, id, schemaTy
 export function schemasTab({ name, query }) {
   const holder = card();
   const say = (text) => patch(holder, html("p", { class: "empty" }, text));
-  let hasRegistry = true;
   async function refresh() {
-    const all = hasRegistry && await get("/subjects", { subjectPrefix: `${name}-` }).catch(ifMissing(false));
-    hasRegistry = Boolean(all);
-    if (!hasRegistry) return say(noRegistry);
+    const all = await get("/subjects", { subjectPrefix: `${name}-` });
     const subjects = all.filter((subject) => belongsTo(name, subject)), chosen = await chosenVersion(name, query, subjects);
     if (!chosen.subject) return say(`This topic has no schemas. A serializer registers them under subjects such as ${name}-value.`);
     patch(holder, showVersion(name, subjects, await readVersion(chosen)));

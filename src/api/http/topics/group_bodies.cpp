@@ -16,8 +16,8 @@ namespace {
 // Returns false if the value is none of those that `offset` takes.
 bool read_next(const Json& next, OffsetReset& reset) {
   if (next.is_string()) {
-    reset.to = next == "earliest" || next == "start" ? OffsetReset::To::start : OffsetReset::To::end;
-    return reset.to == OffsetReset::To::start || next == "latest" || next == "end";
+    reset.to = next == "earliest" ? OffsetReset::To::start : OffsetReset::To::end;
+    return next == "earliest" || next == "latest";
   }
   if (next.is_object() || next.empty()) return false;
   // A single number is iterated as a list of one.
@@ -65,17 +65,7 @@ tl::expected<std::string, Refusal> reader_name_in(std::string_view encoded) {
 tl::expected<OffsetReset, Refusal> read_offset_reset(std::string_view body, std::uint64_t now_ms) {
   constexpr std::string_view example =
       R"(send {"offset":18}, {"partition":2,"offset":18}, {"offset":[18,5,0]}, {"offset":"earliest"}, {"offset":"latest"} or {"since":"2h"})";
-  const auto object = parse_object(body,
-                                   {{"offset", "next"},
-                                    {"since"},
-                                    {"partition", "part"},
-                                    {"topic_id", "log_id"},
-                                    {"back"},
-                                    {"shift"},
-                                    {"dry_run"},
-                                    {"create"},
-                                    {"type"}},
-                                   example);
+  const auto object = parse_object(body, offset_fields, example);
   if (!object) return tl::unexpected(object.error());
   if (object->count("offset") + object->count("since") + object->count("shift") != 1)
     return not_understood(R"(the body needs exactly one of "offset", "since" and "shift")", example);
@@ -106,7 +96,7 @@ tl::expected<OffsetReset, Refusal> read_offset_reset(std::string_view body, std:
 tl::expected<std::string, Refusal> read_group_configs(std::string_view body) {
   constexpr std::string_view example =
       R"(send {"configs":{"share.delivery.count.limit":"3"}}; null restores a default)";
-  const auto object = parse_object(body, {{"configs"}}, example);
+  const auto object = parse_object(body, group_fields, example);
   if (!object) return tl::unexpected(object.error());
   const auto configs = object->find("configs");
   if (configs == object->end() || !configs->is_object())

@@ -8,6 +8,9 @@
 
 namespace bellwether::http {
 
+constexpr std::string_view offset_fields = "offset,since,shift,partition,topic_id,back,dry_run,create,type";
+constexpr std::string_view group_fields = "configs";
+
 tl::expected<std::string, Refusal> group_in_path(const Request& request);
 tl::expected<std::string, Refusal> reader_name_in(std::string_view encoded);
 

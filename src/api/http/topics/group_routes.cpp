@@ -6,7 +6,6 @@
 #include <utility>
 #include <vector>
 
-#include "api/http/query_names.hpp"
 #include "api/http/topics/group_bodies.hpp"
 #include "api/http/topics/groups_json.hpp"
 #include "api/http/topics/topic_call.hpp"
@@ -67,17 +66,13 @@ void without_http_workers(const TopicCall::Ptr& call, const std::string& name,
   service::await_no_http_workers(call->service(), name, call->then(std::move(next)));
 }
 
-bool asks_for(const TopicCall& call, std::string_view flag) {
-  return flag_of(query_value(target_of(call.request()).query, flag).value_or("false")).value_or(false);
-}
-
 // ---- showing
 
 // The committed offsets are read before the partitions' end offsets, so that no committed offset exceeds the end that is shown.
 void with_confirmed_groups(const TopicCall::Ptr& call,
                            std::function<void(const state::ConsumerGroups&, GroupsJson)> done) {
   with_groups(call, [call, done = std::move(done)](const state::ConsumerGroups& groups) {
-    GroupsJson text(call->topics(), *call->service().logs(), call->grant(), vocabulary_of(call->request()),
+    GroupsJson text(call->topics(), *call->service().logs(), call->grant(),
                     service::assigned_topics_at(call->service()),
                     service::lock_counts_at(call->service(), groups));
     const auto source =
@@ -111,7 +106,7 @@ void show_group(const TopicCall::Ptr& call, const std::string& name) {
     std::string configs(groups.configs_of(name));
     if (!configs.empty() && !may_see_details(*call, group)) configs.clear();
     if (group == nullptr) return call->refuse(absent_group(name, configs));
-    if (const auto source = call->service().group_members(); source && asks_for(*call, "jobs"))
+    if (const auto source = call->service().group_members(); source && call->asks_for("jobs"))
       text.list_jobs(may_see_details(*call, group) ? source->unfinished_jobs(name) : std::nullopt);
     const Cost cost{.records = group->offset_count() + group->members() + text.partitions(),
                     .bytes = group->bytes()};
@@ -127,7 +122,7 @@ void show_group(const TopicCall::Ptr& call, const std::string& name) {
 void begin_to_show_group(const TopicCall::Ptr& call) {
   const auto name = group_in_path(call->request());
   if (!name) return call->refuse(name.error());
-  if (!asks_for(*call, "idle")) return show_group(call, *name);
+  if (!call->asks_for("idle")) return show_group(call, *name);
   with_groups(call, [call, name = *name](const state::ConsumerGroups& groups) {
     if (!may_see_details(*call, groups.find(name))) return show_group(call, name);
     without_http_workers(call, name, groups.find(name),
@@ -241,15 +236,15 @@ void write_distance(JsonWriter& out, Offset from, Offset to, const state::Offset
   if (gaps.count(from, to) != to - from) out.number("messages", gaps.count(from, to));
 }
 
-std::string json_of_move(const Moving& moving, const FieldNames& words) {
+std::string json_of_move(const Moving& moving) {
   JsonWriter out;
-  out.open_object().text(words.group, moving.group).word(words.topic, moving.topic);
+  out.open_object().text("group", moving.group).word("topic", moving.topic);
   if (moving.move.is_reset) out.number("members", moving.before ? moving.before->members() : 0);
   if (moving.is_share()) out.word("type", "share");
-  out.open_list(words.offsets);
+  out.open_list("offsets");
   for (std::size_t at = 0; at < moving.offsets.size(); ++at) {
-    out.open_object().number(words.partition, moving.partition_number(at));
-    out.number(words.offset, moving.offsets[at].offset);
+    out.open_object().number("partition", moving.partition_number(at));
+    out.number("offset", moving.offsets[at].offset);
     if (moving.move.is_reset) {
       const state::CommittedOffset* old = moving.previous(moving.offsets[at].partition);
       out.raw("previous", old != nullptr ? std::to_string(old->next) : "null").number("end", moving.ends[at]);
@@ -266,7 +261,7 @@ void preview(const TopicCall::Ptr& call, const Moving& moving) {
     if (old != nullptr && moving.offsets[at].offset < old->next)
       return call->refuse(would_go_back({.operation = at, .modified = old->next}, moving));
   }
-  call->answer(json_of_move(moving, vocabulary_of(call->request())));
+  call->answer(json_of_move(moving));
 }
 
 void commit_offsets(const TopicCall::Ptr& call, const Moving& moving) {
@@ -282,8 +277,7 @@ void commit_offsets(const TopicCall::Ptr& call, const Moving& moving) {
     call->resume();
     call->audit(service::audit_of(what, outcome));
     if (!outcome) return call->refuse(outcome.error());
-    if (outcome->verdict == Outcome::Verdict::done)
-      return call->answer(json_of_move(moving, vocabulary_of(call->request())));
+    if (outcome->verdict == Outcome::Verdict::done) return call->answer(json_of_move(moving));
     const FailedOperation failure = failure_of(*outcome);
     if (failure.why == FailedOperation::Why::other_kind) return call->refuse(of_other_kind(moving));
     const bool goes_back = failure.why == FailedOperation::Why::behind;
@@ -379,14 +373,14 @@ void find_offsets(const TopicCall::Ptr& call, Moving moving) {
                                     : commit_offsets(call, moving);
 }
 
-void begin_to_move_group(const TopicCall::Ptr& call) {
+void begin_to_move_group(ReadOffsetReset read_reset, const TopicCall::Ptr& call) {
   const auto group_name = group_in_path(call->request());
   if (!group_name) return call->refuse(group_name.error());
   const auto topic = log_in_path(call->request());
   if (!topic) return call->refuse(topic.error());
   if (const auto why = service::refuse(call->grant(), service::OfTopic{access::Right::read, *topic}))
     return call->refuse(*why);
-  const auto reset = read_offset_reset(call->request().body(), now_ms_at(call->service()));
+  const auto reset = read_reset(call->request().body(), now_ms_at(call->service()));
   if (!reset) return call->refuse(reset.error());
   Moving moving{*group_name, *topic, *reset};
   if (moving.is_commit() && !reset->may_rewind)
@@ -537,8 +531,12 @@ asio::awaitable<Response> configure_group(Request request, Manner& /*manner*/, E
   return TopicCall::serve(std::move(request), exchange, begin_to_configure_group);
 }
 
+asio::awaitable<Response> move_group(Request request, Exchange& exchange, ReadOffsetReset read_reset) {
+  return TopicCall::serve(std::move(request), exchange, std::bind_front(begin_to_move_group, read_reset));
+}
+
 asio::awaitable<Response> move_reader(Request request, Manner& /*manner*/, Exchange& exchange) {
-  return TopicCall::serve(std::move(request), exchange, begin_to_move_group);
+  return move_group(std::move(request), exchange, read_offset_reset);
 }
 
 asio::awaitable<Response> remove_reader(Request request, Manner& /*manner*/, Exchange& exchange) {

@@ -8,6 +8,7 @@
 #include "api/http/exchange.hpp"
 #include "api/http/request.hpp"
 #include "api/http/response.hpp"
+#include "api/http/topics/group_bodies.hpp"
 
 namespace bellwether::http {
 
@@ -17,5 +18,9 @@ asio::awaitable<Response> configure_group(Request request, Manner& manner, Excha
 asio::awaitable<Response> move_reader(Request request, Manner& manner, Exchange& exchange);
 asio::awaitable<Response> remove_reader(Request request, Manner& manner, Exchange& exchange);
 asio::awaitable<Response> remove_group_offsets(Request request, Manner& manner, Exchange& exchange);
+
+using ReadOffsetReset = tl::expected<OffsetReset, Refusal> (*)(std::string_view body, std::uint64_t now_ms);
+// Commits or resets the offsets of the group and the topic in the path, as `read_reset` finds them in the body.
+asio::awaitable<Response> move_group(Request request, Exchange& exchange, ReadOffsetReset read_reset);
 
 }  // namespace bellwether::http

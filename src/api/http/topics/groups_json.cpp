@@ -26,7 +26,7 @@ void write_group_configs(JsonWriter& out, std::string_view configs) {
 
 class GroupsJson::Writer {
  public:
-  explicit Writer(const GroupsJson& text) : text_(text), words_(*text.words_), lags_(text.view_) {}
+  explicit Writer(const GroupsJson& text) : text_(text), lags_(text.view_) {}
 
   // Returns false, and writes nothing, if the group is not shown. A listing passes no members, and gets no offsets.
   bool add(const state::ConsumerGroup& group, const std::vector<service::GroupMember>* members,
@@ -38,20 +38,20 @@ class GroupsJson::Writer {
     std::uint64_t total_lag = 0;
     for (const auto& [topic, lag] : lag_by_topic) total_lag += lag;
     out.open_object().text("name", group.name()).number("members", group.members());
-    if (members != nullptr && shows_consumers()) add_members(*members);
+    if (members != nullptr) add_members(*members);
     if (!configs.empty()) write_group_configs(out, configs);
     const JobsByTopic jobs = add_total_jobs(group);
-    out.number(words_.lag, total_lag).open_list(words_.topics);
+    out.number("lag", total_lag).open_list("topics");
     const auto lost_by_topic = lags_.lost_by(group);
     for (const auto& [topic, lag] : lag_by_topic) {
-      out.open_object().word(words_.topic, topics[topic].name).number(words_.lag, lag);
+      out.open_object().word("topic", topics[topic].name).number("lag", lag);
       if (lost_by_topic.contains(topic)) out.number("lost", lost_by_topic.at(topic));
       if (jobs.contains(topic)) add_jobs(jobs.at(topic));
       if (members != nullptr) add_offsets(group, topics[topic]);
       out.close_object();
     }
     out.close_list();
-    if (members != nullptr && shows_consumers()) add_uncommitted(group, lag_by_topic);
+    if (members != nullptr) add_uncommitted(group, lag_by_topic);
     out.close_object();
     return true;
   }
@@ -60,9 +60,6 @@ class GroupsJson::Writer {
 
  private:
   using JobsByTopic = std::map<std::size_t, state::ShareJobs>;
-
-  // The responses at /v1/readers stay as they were.
-  bool shows_consumers() const { return &words_ == &standard_words; }
 
   void add_jobs(const state::ShareJobs& jobs) {
     out.open_object("jobs").number("waiting", jobs.waiting);
@@ -138,7 +135,7 @@ class GroupsJson::Writer {
     const auto& topics = text_.view_.topics();
     const auto shown = std::ranges::lower_bound(topics, topic.name, {}, &state::TopicsView::Topic::name);
     if (shown == topics.end() || shown->name != topic.name || !shown->may_be_named) return;
-    out.open_object().word(words_.topic, topic.name).open_list(words_.partitions);
+    out.open_object().word("topic", topic.name).open_list("partitions");
     for (const std::int32_t partition : topic.partitions) {
       const auto number = static_cast<std::size_t>(partition);
       if (number >= shown->partitions) continue;
@@ -179,44 +176,40 @@ class GroupsJson::Writer {
   }
 
   void add_offsets(const state::ConsumerGroup& group, const state::TopicsView::Topic& topic) {
-    out.open_list(words_.offsets);
+    out.open_list("offsets");
     const auto partitions = text_.view_.partitions_of(topic);
     for (std::size_t number = 0; number < partitions.size(); ++number) {
       const state::CommittedOffset* committed = group.find(partitions[number].id);
       if (committed == nullptr) continue;
-      out.open_object().number(words_.partition, number).number(words_.offset, committed->next);
+      out.open_object().number("partition", number).number("offset", committed->next);
       out.number("end", partitions[number].next);
-      out.number(words_.lag, state::lag_of(group, *committed, partitions[number]));
-      if (shows_consumers()) {
-        out.raw("committed",
-                committed->committed_ms > 0 ? '"' + rfc3339(committed->committed_ms) + '"' : "null");
-        add_owner_or_jobs(group, partitions[number]);
-      }
+      out.number("lag", state::lag_of(group, *committed, partitions[number]));
+      out.raw("committed",
+              committed->committed_ms > 0 ? '"' + rfc3339(committed->committed_ms) + '"' : "null");
+      add_owner_or_jobs(group, partitions[number]);
       out.close_object();
     }
     out.close_list();
   }
 
   const GroupsJson& text_;
-  const FieldNames& words_;
   const state::TopicsView::Lags lags_;
   std::map<PartitionId, const service::GroupMember*> owners_;
 };
 
 GroupsJson::GroupsJson(const state::Topics& topics, const service::TopicService& topic_service,
-                       const service::GrantPtr& grant, const FieldNames& words,
-                       state::TopicsView::AssignedTopics assigned_topics, state::LockCounts locks)
+                       const service::GrantPtr& grant, state::TopicsView::AssignedTopics assigned_topics,
+                       state::LockCounts locks)
     : view_(topics,
             {.may_name = [&grant](std::string_view topic) { return service::may_use_log(grant, topic); },
              .first_kept = [&](PartitionId id) { return topic_service.start_offset(id, service::own_work); },
              .assigned_topics = std::move(assigned_topics)}),
       sees_all_(service::may_use_log(grant, {})),
-      words_(&words),
       locks_(std::move(locks)) {}
 
 std::string GroupsJson::of_all(const state::ConsumerGroups& groups) const {
   Writer writer(*this);
-  writer.out.open_object().open_list(words_->groups);
+  writer.out.open_object().open_list("groups");
   groups.visit([&writer](const state::ConsumerGroup& group) { writer.add(group, nullptr); });
   return writer.out.close_list().close_object().take_line();
 }

@@ -8,7 +8,6 @@
 #include <utility>
 #include <vector>
 
-#include "protocol/field_names.hpp"
 #include "service/group_members.hpp"
 #include "service/rights.hpp"
 #include "service/topic_service.hpp"
@@ -23,8 +22,8 @@ class GroupsJson {
   // A group is shown with its committed offsets in the topics that the grant may use, and is hidden if it has none there. Only a grant
   // for all topics sees groups with neither committed offsets nor assignments (LG8).
   GroupsJson(const state::Topics& topics, const service::TopicService& topic_service,
-             const service::GrantPtr& grant, const FieldNames& words,
-             state::TopicsView::AssignedTopics assigned_topics, state::LockCounts locks = {});
+             const service::GrantPtr& grant, state::TopicsView::AssignedTopics assigned_topics,
+             state::LockCounts locks = {});
 
   // Share groups show their HTTP workers, and how far their redrives have come in `groups`.
   void add_queue_facts(state::ConsumerGroups groups, service::HttpWorkersByGroup http_workers) {
@@ -49,7 +48,6 @@ class GroupsJson {
 
   state::TopicsView view_;
   bool sees_all_ = false;
-  const FieldNames* words_;
   state::LockCounts locks_;
   state::ConsumerGroups groups_;
   service::HttpWorkersByGroup http_workers_;

@@ -1,7 +1,6 @@
 #include "api/http/topics/job_query.hpp"
 
 #include <algorithm>
-#include <array>
 #include <optional>
 #include <string>
 
@@ -36,8 +35,6 @@ std::string reason_in(std::string_view query) {
 }
 
 tl::expected<JobsRequest, Refusal> with_take_parameters(JobsRequest call, std::string_view query) {
-  constexpr std::array<std::string_view, 2> parameters = {"limit", "wait"};
-  if (auto refusal = refuse_misspelt(query, parameters)) return tl::unexpected(*std::move(refusal));
   call.limit = number_of(query_value(query, "limit").value_or("1")).value_or(0);
   if (call.limit < 1 || call.limit > jobs_per_call_max)
     return not_understood("limit is not a number from 1 to 100", "take more jobs by several calls");
@@ -61,19 +58,16 @@ tl::expected<JobsRequest, Refusal> with_release_parameters(JobsRequest call, std
     call.delay_ms = milliseconds_in(*delay, job_delay_ms_max);
     if (!call.delay_ms) return not_understood("delay is not a duration of at most 1h", "write delay=10m");
   }
-  const auto is_unstarted = flag_of(query_value(query, "unstarted").value_or("false"));
-  if (!is_unstarted) return not_understood("unstarted is neither true nor false", "write unstarted=true");
-  call.is_unstarted = *is_unstarted;
+  call.is_unstarted = has_flag(query, "unstarted");
+  if (call.is_unstarted && call.delay_ms)
+    return not_understood("an unstarted job is available at once, so it takes no delay",
+                          "send one of them, not both");
   return call;
 }
 
 tl::expected<JobsRequest, Refusal> with_receipts(JobsRequest call, std::string_view query) {
   constexpr std::string_view hint =
       "send receipt=R in the query as take has returned it, or up to 100 receipts with commas between them";
-  // A second parameter of this name would be ignored, and its job would run again.
-  const std::string parameters = "&" + std::string(query);
-  if (parameters.find("&receipt=") != parameters.rfind("&receipt="))
-    return not_understood("receipt is repeated", hint);
   for_each_item(percent_decoded(query_value(query, "receipt").value_or("")),
                 [&call](std::string_view receipt) { call.receipts.emplace_back(receipt); });
   if (call.receipts.empty()) return not_understood("receipt is missing", hint);

@@ -20,7 +20,7 @@ std::string lines_of_jobs(const JobsAnswer& answer) {
   auto job = answer.jobs.begin();
   for_each_log_message(answer.messages, [&](const Stamp& stamp, const TopicMessage& message) {
     if (job == answer.jobs.end()) return;
-    lines.add_of_part(text, stamp, message, standard_words);
+    lines.add_of_part(text, stamp, message);
     JsonWriter out;
     out.open_object().number("attempt", job->attempt).number("lock_ms", answer.lock_ms);
     // These fields take the place of the line's closing brace.

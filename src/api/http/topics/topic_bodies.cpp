@@ -5,8 +5,10 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "api/http/call_input.hpp"
 #include "api/http/calls.hpp"
 #include "api/http/limits.hpp"
+#include "base/json_bounds.hpp"
 #include "base/percent.hpp"
 #include "protocol/config_definitions.hpp"
 #include "settings/amount.hpp"
@@ -25,26 +27,36 @@ std::string_view name_in_path(const Request& request, std::size_t position) {
   return rest.substr(0, rest.find('/'));
 }
 
-tl::expected<Json, Refusal> parse_object(std::string_view body, std::initializer_list<BodyField> fields,
-                                         std::string_view example) {
-  if (body.size() > limits::json_body_bytes_max)
-    return tl::unexpected(refuse(413, ErrorCode::too_large, "the body is over 16 KiB", std::string(example)));
-  constexpr std::ptrdiff_t brackets_max = 64;
-  if (std::ranges::count(body, '[') + std::ranges::count(body, '{') > brackets_max)
+namespace {
+
+// Returns how many names and values excess_of() counts in the text of this value, if no field is repeated there.
+std::size_t counted_values(const Json& value) {
+  if (!value.is_structured()) return 0;
+  std::size_t count = std::max<std::size_t>(value.size(), 1) + (value.is_object() ? value.size() : 0);
+  for (const Json& inner : value) count += counted_values(inner);
+  return count;
+}
+
+}  // namespace
+
+tl::expected<Json, Refusal> parse_object(std::string_view body, std::string_view fields,
+                                         std::string_view example, std::size_t bytes_max) {
+  if (body.size() > bytes_max) {
+    const std::string limit = std::to_string(bytes_max / bellwether::limits::kib) + " KiB";
+    return tl::unexpected(
+        refuse(413, ErrorCode::too_large, "the body is over " + limit, std::string(example)));
+  }
+  if (is_no_body(body)) return tl::expected<Json, Refusal>(tl::in_place, Json::object());
+  if (excess_of(body, {.depth_max = 4, .values_max = limits::json_body_values_max}) != JsonExcess::none)
     return not_understood("the body is not an object with plain fields", example);
-  Json object = body.empty() ? Json::object() : Json::parse(body, nullptr, false);
+  Json object = Json::parse(body, nullptr, false);
   if (!object.is_object()) return not_understood("the body is not a JSON object", example);
-  for (const BodyField& field : fields) {
-    if (field.older_name.empty() || !object.contains(field.older_name)) continue;
-    if (!object.emplace(field.name, object.at(field.older_name)).second)
-      return not_understood(field.name + " and " + field.older_name + " mean the same",
-                            "send one of them, not both");
-    object.erase(field.older_name);
-  }
   for (const auto& [name, value] : object.get_ref<const Json::object_t&>()) {
-    if (std::ranges::find(fields, name, &BodyField::name) == fields.end())
-      return not_understood("this call knows no field \"" + name + '"', example);
+    if (auto refusal = refuse_unknown_field(name, fields)) return tl::unexpected(*std::move(refusal));
   }
+  // The parser keeps only the last value of a repeated field.
+  if (excess_of(body, {.values_max = counted_values(object)}) != JsonExcess::none)
+    return not_understood("a field is repeated in the body", "send each field once");
   return object;
 }
 
@@ -113,7 +125,6 @@ tl::expected<std::string, Refusal> policy_edits_in(const Json& object) {
 // Takes configs by Kafka's names, and returns what is wrong with them.
 std::optional<std::string> read_configs(const Json& configs, TopicChange& change) {
   if (!configs.is_object()) return R"("configs" is not an object)";
-  change.names_configs = true;
   const ConfigDefinition factor{replication_factor_config, ConfigType::int64, {}, {}, 1};
   for (const auto& [name, value] : configs.get_ref<const Json::object_t&>()) {
     const ConfigDefinition* definition = name == factor.name ? &factor : find_definition(name);
@@ -127,44 +138,53 @@ std::optional<std::string> read_configs(const Json& configs, TopicChange& change
         return name + " can be " + std::to_string(bellwether::limits::members_max) + " at most";
     }
     if (name == "retention.ms") change.retain_ms = retain_ms_of(text);
-    change.config_edits += config_edit(name, text ? definition->stored_form(*text) : text);
+    change.edits_by_name += config_edit(name, text ? definition->stored_form(*text) : text);
   }
   return std::nullopt;
 }
 
-}  // namespace
-
-const FieldNames& vocabulary_of(const Request& request) {
-  const std::string_view collection = name_in_path(request, 1);
-  return collection == older_words.topics || collection == older_words.groups ? older_words : standard_words;
+// A field such as "messages" cannot be set, so it is accepted only as a part of the topic's own description.
+std::optional<Refusal> refuse_descriptive_fields(const Json& object, std::string_view topic) {
+  if (const auto name = object.find("name"); name != object.end() && *name != topic) {
+    return refuse(400, ErrorCode::bad_packet, R"("name" is not the topic in the path)",
+                  R"(a topic cannot be renamed; to copy its settings, change "name" too)");
+  }
+  if (object.contains("name") && object.contains("id")) return std::nullopt;
+  std::optional<Refusal> refusal;
+  for_each_item(topic_fields.substr(topic_fields.find(",id,")), [&](std::string_view field) {
+    if (object.contains(field))
+      refusal =
+          refuse(400, ErrorCode::bad_packet, '"' + std::string(field) + "\" cannot be set", "leave it out");
+  });
+  return refusal;
 }
 
+// Returns true if the order of the two lists of edits matters, so that one of them would not be applied.
+bool contradict(const std::string& edits, const std::string& other_edits) {
+  return policy_of(edit_configs({}, edits + other_edits)) != policy_of(edit_configs({}, other_edits + edits));
+}
+
+tl::unexpected<Refusal> contradicting_config() {
+  return not_understood(R"(a field and a config in "configs" give one setting different values)",
+                        "change both, or leave one of them out");
+}
+
+}  // namespace
+
 tl::expected<std::string, Refusal> log_in_path(const Request& request) {
-  std::string name = percent_decoded(
-      name_in_path(request, name_in_path(request, 1) == vocabulary_of(request).groups ? 3 : 2));
+  std::string name = percent_decoded(name_in_path(request, name_in_path(request, 1) == "topics" ? 2 : 3));
   if (!is_log_name(name)) return not_understood("the path has no valid topic name", log_name_rule);
   return name;
 }
 
-tl::expected<TopicChange, Refusal> read_topic_settings(std::string_view body) {
+tl::expected<TopicChange, Refusal> read_topic_settings(std::string_view body, std::string_view topic) {
   constexpr std::string_view example =
       R"(send {"partitions":4,"retention":"7d"}, or one of the two; "retention":null leaves only the nodes' retention)";
-  const auto object = parse_object(body,
-                                   {{"partitions", "parts"},
-                                    {"retention", "retain"},
-                                    {"retention_ms", "retain_ms"},
-                                    {"retention_bytes"},
-                                    {"cleanup"},
-                                    {"configs"},
-                                    {"keep_tombstones"},
-                                    {"keep_tombstones_ms"},
-                                    {"compact_after"},
-                                    {"compact_after_ms"},
-                                    {"compact_within"},
-                                    {"compact_within_ms"}},
-                                   example);
+  const auto object = parse_object(body, topic_fields, example, limits::topic_body_bytes_max);
   if (!object) return tl::unexpected(object.error());
+  if (auto refusal = refuse_descriptive_fields(*object, topic)) return tl::unexpected(*std::move(refusal));
   TopicChange change;
+  change.log = topic;
   if (const auto configs = object->find("configs"); configs != object->end()) {
     if (const auto problem = read_configs(*configs, change))
       return not_understood(*problem,
@@ -179,12 +199,15 @@ tl::expected<TopicChange, Refusal> read_topic_settings(std::string_view body) {
   if (is_in_words && object->contains("retention_ms"))
     return not_understood(R"(there is a "retention" and a "retention_ms")", "send one of them, not both");
   if (const auto retain = object->find(is_in_words ? "retention" : "retention_ms"); retain != object->end()) {
-    change.retain_ms = retention_in(*retain, is_in_words);
-    if (!change.retain_ms) return not_understood('"' + retain.key() + "\" is not a duration", example);
+    const auto retain_ms = retention_in(*retain, is_in_words);
+    if (!retain_ms) return not_understood('"' + retain.key() + "\" is not a duration", example);
+    if (change.retain_ms && change.retain_ms != retain_ms) return contradicting_config();
+    change.retain_ms = retain_ms;
   }
   auto edits = policy_edits_in(*object);
   if (!edits) return tl::unexpected(edits.error());
-  change.config_edits += *edits;
+  if (contradict(change.edits_by_name, *edits)) return contradicting_config();
+  change.config_edits = change.edits_by_name + *edits;
   if (change.config_edits.size() > 2 * bellwether::limits::topic_configs_bytes_max)
     return not_understood("the configs of a topic may have 2 KiB together", "shorten them");
   return change;

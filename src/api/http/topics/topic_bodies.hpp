@@ -7,29 +7,22 @@
 #include <string>
 #include <string_view>
 
+#include "api/http/limits.hpp"
 #include "api/http/request.hpp"
 #include "base/expected.hpp"
-#include "protocol/field_names.hpp"
 #include "protocol/topic_configs.hpp"
 
 namespace bellwether::http {
 
-struct BodyField {
-  std::string name;
-  std::string older_name = {};
-};
-// A body is short and flat, so it cannot hold up the node (CA18). An unknown field is refused, because the call would
-// otherwise succeed without doing what was meant.
-tl::expected<nlohmann::json, Refusal> parse_object(std::string_view body,
-                                                   std::initializer_list<BodyField> fields,
-                                                   std::string_view example);
+// A body is short and has few values, so it cannot hold up the node (CA18). A field that is repeated or not in the list
+// `fields` is refused, because the call would otherwise succeed without doing what was meant.
+tl::expected<nlohmann::json, Refusal> parse_object(std::string_view body, std::string_view fields,
+                                                   std::string_view example,
+                                                   std::size_t bytes_max = limits::json_body_bytes_max);
 bool is_number_up_to(const nlohmann::json& value, std::uint64_t max);
 tl::unexpected<Refusal> not_understood(std::string message, std::string_view hint);
 // Positions count from 0: /v1/topics/orders has orders at position 2.
 std::string_view name_in_path(const Request& request, std::size_t position);
-
-// Returns the field names for the response: the older ones at /v1/logs and /v1/readers.
-const FieldNames& vocabulary_of(const Request& request);
 
 // The path is that of a route with a {topic}.
 tl::expected<std::string, Refusal> log_in_path(const Request& request);
@@ -46,11 +39,19 @@ inline constexpr PolicyDuration policy_durations[] = {
     {"compact_after", "min.compaction.lag.ms", &TopicPolicy::compact_after_ms},
     {"compact_within", "max.compaction.lag.ms", &TopicPolicy::compact_within_ms}};
 
+// The fields from "name" on only describe a topic. They are accepted so that a client can send back what a GET has
+// returned.
+constexpr std::string_view topic_fields =
+    "partitions,retention,retention_ms,retention_bytes,cleanup,configs,keep_tombstones,keep_tombstones_ms,"
+    "compact_after,compact_after_ms,compact_within,compact_within_ms,"
+    "name,id,messages,messages_is_upper_bound,next,appended,bytes,live_bytes,disk_bytes,oldest,offsets,"
+    "defaults";
+
 struct TopicChange : ChangeTopicRequest {
-  // The body has the field "configs".
-  bool names_configs = false;
+  // These are the config edits that the field "configs" has asked for.
+  std::string edits_by_name = {};
 };
-// Fills in the partition count, the retention time and the config edits. An empty body requests no change.
-tl::expected<TopicChange, Refusal> read_topic_settings(std::string_view body);
+// Fills in the topic's name, the partition count, the retention time and the config edits. An empty body requests no change.
+tl::expected<TopicChange, Refusal> read_topic_settings(std::string_view body, std::string_view topic);
 
 }  // namespace bellwether::http

@@ -25,11 +25,7 @@ asio::awaitable<Response> TopicCall::serve(Request request, Exchange& exchange, 
   co_return std::move(call->response_);
 }
 
-bool TopicCall::is_local() const {
-  const auto local = query_value(target_of(request_).query, "local");
-  const bool is_read = request_.method == Method::get || request_.method == Method::head;
-  return is_read && local && flag_of(*local).value_or(false);
-}
+bool TopicCall::asks_for(std::string_view flag) const { return has_flag(target_of(request_).query, flag); }
 
 service::OnReply<Done> TopicCall::then(Step next) {
   return [self = shared_from_this(), next = std::move(next)](const auto& answer) {

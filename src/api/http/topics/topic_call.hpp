@@ -7,6 +7,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <utility>
 
 #include "api/http/exchange.hpp"
@@ -33,8 +34,10 @@ class TopicCall : public std::enable_shared_from_this<TopicCall> {
   const service::GrantPtr& grant() const { return request_.grant; }
   service::Service& service() const { return service_; }
   const state::Topics& topics() const { return service_.logs()->logs(); }
-  // Returns true for a GET with `local`, which wants what this member has at once.
-  bool is_local() const;
+  // Returns true if the query sets the flag.
+  bool asks_for(std::string_view flag) const;
+  // Only a GET takes `local`, with which it gets what this member has at once.
+  bool is_local() const { return asks_for("local"); }
 
   // Returns a callback for the node. It answers an error, and otherwise goes on with `next`.
   service::OnReply<Done> then(Step next);

@@ -7,8 +7,6 @@
 #include <utility>
 #include <vector>
 
-#include "api/http/calls.hpp"
-#include "api/http/query_names.hpp"
 #include "api/http/topics/topic_bodies.hpp"
 #include "api/http/topics/topic_call.hpp"
 #include "protocol/config_definitions.hpp"
@@ -107,8 +105,7 @@ void gather_next_facts(const TopicCall::Ptr& call, const std::shared_ptr<FactSea
     }
     search->facts->push_back(std::move(facts));
   }
-  const auto brief = query_value(target_of(call->request()).query, "brief");
-  if (brief && flag_of(*brief).value_or(false)) return search->done(search->facts);
+  if (call->asks_for("brief")) return search->done(search->facts);
   find_oldest(call, search);
 }
 
@@ -121,13 +118,13 @@ void gather_facts(const TopicCall::Ptr& call, std::deque<std::string> names,
   gather_next_facts(call, search);
 }
 
-void write_facts(JsonWriter& out, const TopicFacts& topic, const FieldNames& words) {
+void write_facts(JsonWriter& out, const TopicFacts& topic) {
   std::uint64_t next = 0;
   for (const service::PartitionBounds& bounds : topic.spans) next += bounds.end_offset;
-  out.word("name", topic.name).number("id", number(topic.id)).number(words.partitions, topic.spans.size());
+  out.word("name", topic.name).number("id", number(topic.id)).number("partitions", topic.spans.size());
   out.number("messages", topic.messages).number("next", next).number("bytes", topic.bytes);
   out.raw("oldest", topic.oldest_ms ? '"' + rfc3339(*topic.oldest_ms) + '"' : "null");
-  out.raw(words.retention_ms, topic.retain_ms > 0 ? std::to_string(topic.retain_ms) : "null");
+  out.raw("retention_ms", topic.retain_ms > 0 ? std::to_string(topic.retain_ms) : "null");
   const TopicPolicy& policy = topic.policy;
   out.raw("retention_bytes", policy.retain_bytes ? std::to_string(*policy.retain_bytes) : "null");
   const char* compacting = policy.deletes ? "compact,delete" : "compact";
@@ -139,25 +136,24 @@ void write_facts(JsonWriter& out, const TopicFacts& topic, const FieldNames& wor
   if (topic.is_upper_bound) out.flag("messages_is_upper_bound", true);
 }
 
-std::string json_of_topics(const std::vector<TopicFacts>& topics, const FieldNames& words) {
+std::string json_of_topics(const std::vector<TopicFacts>& topics) {
   JsonWriter out;
-  out.open_object().open_list(words.topics);
+  out.open_object().open_list("topics");
   for (const TopicFacts& topic : topics) {
-    write_facts(out.open_object(), topic, words);
+    write_facts(out.open_object(), topic);
     out.close_object();
   }
   return out.close_list().close_object().take_line();
 }
 
-std::string json_of_topic(const TopicFacts& topic, std::string_view configs, const Request& request) {
-  const FieldNames& words = vocabulary_of(request);
+std::string json_of_topic(const TopicFacts& topic, std::string_view configs, bool shows_defaults) {
   JsonWriter out;
-  write_facts(out.open_object(), topic, words);
+  write_facts(out.open_object(), topic);
   out.open_object("configs");
   for (const auto& [name, value] : list_configs(configs)) {
     if (name == replication_factor_config || find_definition(name) != nullptr) out.text(name, value);
   }
-  if (flag_of(query_value(target_of(request).query, "defaults").value_or("false")).value_or(false)) {
+  if (shows_defaults) {
     out.close_object().open_object("defaults");
     for (const ConfigDefinition& config : config_definitions()) {
       if (!config.default_value) continue;
@@ -169,7 +165,7 @@ std::string json_of_topic(const TopicFacts& topic, std::string_view configs, con
   for (std::size_t partition = 0; partition < topic.spans.size(); ++partition) {
     const service::PartitionBounds& span = topic.spans[partition];
     const std::uint64_t messages = topic.messages_by_partition[partition];
-    out.open_object().number(words.partition, partition).number("first", span.first);
+    out.open_object().number("partition", partition).number("first", span.first);
     out.number("next", span.end_offset);
     if (span.first + messages < span.end_offset) out.number("messages", messages);
     out.close_object();
@@ -184,9 +180,8 @@ void answer_with_topics(const TopicCall::Ptr& call) {
   }
   gather_facts(call, std::move(usable), [call](const AllFacts& gathered) {
     constexpr std::uint64_t bytes_of_a_topic = 512;
-    call->answer(
-        {.records = gathered->size(), .bytes = gathered->size() * bytes_of_a_topic},
-        [gathered, words = &vocabulary_of(call->request())] { return json_of_topics(*gathered, *words); });
+    call->answer({.records = gathered->size(), .bytes = gathered->size() * bytes_of_a_topic},
+                 [gathered] { return json_of_topics(*gathered); });
   });
 }
 
@@ -195,7 +190,7 @@ void answer_with_topic(const TopicCall::Ptr& call, const std::string& name) {
   if (topic == nullptr) return;
   gather_facts(call, {topic->name},
                [call, configs = configs_as_set(topic->configs, topic->retain_ms)](const AllFacts& gathered) {
-                 call->answer(json_of_topic(gathered->front(), configs, call->request()));
+                 call->answer(json_of_topic(gathered->front(), configs, call->asks_for("defaults")));
                });
 }
 
@@ -210,10 +205,10 @@ std::optional<std::string> usable_topic(const TopicCall::Ptr& call) {
 
 // A field that names its default changes nothing, whereas a config has to read back as it was set.
 bool is_as_wanted(const state::Topic& topic, const TopicChange& change) {
-  const std::string edited = edit_configs(topic.configs, change.config_edits);
   return change.parts.value_or(topic.partitions.size()) == topic.partitions.size() &&
          change.retain_ms.value_or(topic.retain_ms) == topic.retain_ms &&
-         (edited == topic.configs || (!change.names_configs && policy_of(edited) == topic.policy));
+         edit_configs(topic.configs, change.edits_by_name) == topic.configs &&
+         policy_of(edit_configs(topic.configs, change.config_edits)) == topic.policy;
 }
 
 // Creating a topic needs fewer permissions than changing one (LG8), and they also suffice for a retry that changes nothing.
@@ -241,9 +236,8 @@ void begin_to_show_topic(const TopicCall::Ptr& call) {
 void begin_to_put_topic(const TopicCall::Ptr& call) {
   const auto name = usable_topic(call);
   if (!name) return;
-  auto change = read_topic_settings(call->request().body());
+  auto change = read_topic_settings(call->request().body(), *name);
   if (!change) return call->refuse(change.error());
-  change->log = *name;
   call->confirm([change = *change](const TopicCall::Ptr& same) { apply_settings(same, change); });
 }
 

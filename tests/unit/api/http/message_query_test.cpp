@@ -34,16 +34,16 @@ TEST(MessageQuery, WithoutAWordIsAllThatThereIs) {
 }
 
 TEST(MessageQuery, SaysWhereFromHowManyAndWhetherToStay) {
-  const auto asked = query_of("from=12&limit=3&follow=true");
+  const auto asked = query_of("offset=12&limit=3&follow=true");
   EXPECT_EQ(asked.tail.from.value, 12U);
   EXPECT_EQ(asked.tail.limit, 3U);
   EXPECT_TRUE(asked.tail.follow);
 }
 
 TEST(MessageQuery, MayBeginAtTheLastMessagesOrAtTheEnd) {
-  EXPECT_EQ(query_of("from=-10").tail.from, (ReadFrom{ReadFrom::Kind::last, 10}));
-  EXPECT_EQ(query_of("from=%2D10").tail.from, (ReadFrom{ReadFrom::Kind::last, 10}));
-  EXPECT_EQ(query_of("from=end").tail.from, (ReadFrom{ReadFrom::Kind::end, 0}));
+  EXPECT_EQ(query_of("offset=-10").tail.from, (ReadFrom{ReadFrom::Kind::last, 10}));
+  EXPECT_EQ(query_of("offset=%2D10").tail.from, (ReadFrom{ReadFrom::Kind::last, 10}));
+  EXPECT_EQ(query_of("offset=latest").tail.from, (ReadFrom{ReadFrom::Kind::end, 0}));
 }
 
 TEST(MessageQuery, MayBeginAtATime) {
@@ -61,12 +61,7 @@ TEST(MessageQuery, MayBeginAtATime) {
   EXPECT_EQ(time_of("since=2026-12-18T10:00:00.000Z"), now_ms) << "as answers have it";
 }
 
-TEST(MessageQuery, ATimeAndAnOffsetAreOneTooMany) { EXPECT_TRUE(is_refused("from=3&since=10m")); }
-
-TEST(MessageQuery, ANameThatWasTypedWrongDoesNotGetTheWholeLog) {
-  EXPECT_TRUE(is_refused("form=10"));
-  EXPECT_EQ(query_of("page=10&_=17").tail.from, ReadFrom{});
-}
+TEST(MessageQuery, ATimeAndAnOffsetAreOneTooMany) { EXPECT_TRUE(is_refused("offset=3&since=10m")); }
 
 TEST(MessageQuery, EventsFollowUnlessToldNotTo) {
   EXPECT_TRUE(query_of("", {events}).tail.follow);
@@ -74,17 +69,17 @@ TEST(MessageQuery, EventsFollowUnlessToldNotTo) {
 }
 
 TEST(MessageQuery, TheLastEventBeatsTheBeginning) {
-  EXPECT_EQ(query_of("from=3", {events, {"last-event-id", "41"}}).tail.from.value, 42U);
-  EXPECT_EQ(query_of("from=end", {events, {"last-event-id", "41"}}).tail.from, ReadFrom{.value = 42});
+  EXPECT_EQ(query_of("offset=3", {events, {"last-event-id", "41"}}).tail.from.value, 42U);
+  EXPECT_EQ(query_of("offset=latest", {events, {"last-event-id", "41"}}).tail.from, ReadFrom{.value = 42});
   EXPECT_EQ(query_of("since=10m", {events, {"last-event-id", "-1"}}).tail.from, ReadFrom{})
       << "nothing was there yet";
-  EXPECT_EQ(query_of("from=3", {{"last-event-id", "41"}}).tail.from.value, 3U) << "these are no events";
+  EXPECT_EQ(query_of("offset=3", {{"last-event-id", "41"}}).tail.from.value, 3U) << "these are no events";
 }
 
 TEST(MessageQuery, WhatIsNoNumberIsRefused) {
   for (const char* query :
-       {"from=", "from", "from=--1", "from=1x", "since=", "since=10", "since=yesterday", "since=18.12.2026",
-        "from=99999999999999999999", "limit=many", "follow=perhaps"}) {
+       {"offset=", "offset", "offset=--1", "offset=1x", "since=", "since=10", "since=yesterday",
+        "since=18.12.2026", "offset=99999999999999999999", "limit=many"}) {
     EXPECT_TRUE(is_refused(query)) << query;
   }
   EXPECT_TRUE(is_refused("", {events, {"last-event-id", "18446744073709551615"}}));

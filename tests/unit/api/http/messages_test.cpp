@@ -246,7 +246,7 @@ TEST_F(MessagesTest, AConnectionThatClosesWhileItWaitsIsForgotten) {
 TEST_F(MessagesTest, AreReadAsLinesToTheEnd) {
   service.pieces = {messages(3, {"a", "b\"\n"}), messages(5, {"\xff"}), End{6, "caught-up"}};
   connect();
-  send(get("?from=3&limit=10") + "GET /healthz HTTP/1.1\r\nHost: x\r\n\r\n");
+  send(get("?offset=3&limit=10") + "GET /healthz HTTP/1.1\r\nHost: x\r\n\r\n");
   ASSERT_TRUE(wait_for("ok\n"));
   EXPECT_EQ(service.asked.from.value, 3U);
   EXPECT_THAT(received, HasSubstr("Content-Type: application/x-ndjson\r\n"));
@@ -261,16 +261,16 @@ TEST_F(MessagesTest, AreReadAsLinesToTheEnd) {
 TEST_F(MessagesTest, WhatCannotBeginGetsItsStatus) {
   service.pieces = {error(ErrorCode::offset_dropped)};
   connect();
-  send(get("?from=0"));
+  send(get("?offset=0"));
   ASSERT_TRUE(wait_for("\"message\":\"why\"}\n"));
   EXPECT_THAT(received, StartsWith("HTTP/1.1 410 "));
-  send(get("?from=x"));
+  send(get("?offset=x"));
   EXPECT_TRUE(wait_for("HTTP/1.1 400 "));
 }
 
 TEST_F(MessagesTest, TheHeadWaitsForTheNodesFirstPacketWhichMayBeARefusal) {
   connect();
-  send(get("?from=0"));
+  send(get("?offset=0"));
   ASSERT_TRUE(run([&] { return service.being_read == 1; }));
   service.pieces = {error(ErrorCode::offset_dropped)};
   service.more();
@@ -357,7 +357,7 @@ TEST_F(MessagesTest, EventsCarryTheirOffsetAsId) {
 TEST_F(MessagesTest, EventsFromTheEndOnNameTheirPlaceBeforeThereIsAMessage) {
   service.pieces = {messages(8, {}), messages(8, {})};
   connect();
-  send(get("?from=end", events));
+  send(get("?offset=latest", events));
   ASSERT_TRUE(wait_for(":\nid: 7\n\n"));
   ASSERT_TRUE(wait_for(":\n\n"));
   EXPECT_EQ(count("id: "), 1U);
@@ -367,7 +367,7 @@ TEST_F(MessagesTest, EventsFromTheEndOnNameTheirPlaceBeforeThereIsAMessage) {
 TEST_F(MessagesTest, EventsFromAnOffsetOnBeginAsTheyAlwaysDid) {
   service.pieces = {messages(8, {})};
   connect();
-  send(get("?from=8", events));
+  send(get("?offset=8", events));
   ASSERT_TRUE(wait_for(":\n\n"));
   EXPECT_EQ(count("id: "), 0U);
 }
@@ -385,7 +385,7 @@ TEST_F(MessagesTest, ANodeThatIsStillJoiningSaysSo) {
 TEST_F(MessagesTest, EventsThatAreAskedForWhileTheNodeJoinsComeWhenItHasJoined) {
   service.is_member = false;
   connect();
-  send(get("?from=3", events));
+  send(get("?offset=3", events));
   ASSERT_TRUE(wait_for("Content-Type: text/event-stream\r\n"));
   EXPECT_EQ(service.being_read, 0);
   service.pieces = {messages(3, {"a"})};

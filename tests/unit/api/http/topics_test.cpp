@@ -49,31 +49,31 @@ TEST(LogRoutes, AreCountedUnderNamesThatNoClientChooses) {
       return std::to_string(refusal->status) + " " + refusal->allowed;
     return StepName::all()[std::get<const Route*>(found)->step.number()];
   };
-  EXPECT_EQ(step(Method::put, "/v1/logs/messages"), "PUT /v1/logs/*");
-  EXPECT_EQ(step(Method::put, "/v1/logs/messages/messages?lines"), "POST /v1/logs/*/messages");
-  EXPECT_EQ(step(Method::remove, "/v1/readers/a%2Fb"), "DELETE /v1/readers/*");
-  EXPECT_EQ(step(Method::put, "/v1/readers/billing/orders"), "PUT /v1/readers/*/*");
-  EXPECT_EQ(step(Method::post, "/v1/logs/orders"), "405 DELETE, PUT, GET, HEAD, OPTIONS");
-  EXPECT_EQ(step(Method::get, "/v1/logs/orders/messages/1"), "404 ");
+  EXPECT_EQ(step(Method::put, "/v1/topics/messages"), "PUT /v1/logs/*");
+  EXPECT_EQ(step(Method::put, "/v1/topics/messages/messages?lines"), "POST /v1/logs/*/messages");
+  EXPECT_EQ(step(Method::remove, "/v1/groups/a%2Fb"), "DELETE /v1/readers/*");
+  EXPECT_EQ(step(Method::put, "/v1/groups/billing/orders"), "PUT /v1/readers/*/*");
+  EXPECT_EQ(step(Method::post, "/v1/topics/orders"), "405 DELETE, PUT, GET, HEAD, OPTIONS");
+  EXPECT_EQ(step(Method::get, "/v1/topics/orders/messages/1"), "404 ");
 }
 
 TEST(LogPaths, HaveNamesThatArePercentEncoded) {
-  const Request request = request_for(Method::put, "http://here/v1/readers/a%2Fb/or%64ers?x=/y");
+  const Request request = request_for(Method::put, "http://here/v1/groups/a%2Fb/or%64ers?x=/y");
   EXPECT_EQ(group_in_path(request).value(), "a/b");
   EXPECT_EQ(log_in_path(request).value(), "orders");
-  EXPECT_EQ(log_in_path(request_for(Method::get, "/v1/logs/readers/messages")).value(), "readers");
-  for (const char* path : {"/v1/logs/", "/v1/logs/%2E%2E", "/v1/logs/a%20b"})
+  EXPECT_EQ(log_in_path(request_for(Method::get, "/v1/topics/groups/messages")).value(), "groups");
+  for (const char* path : {"/v1/topics/", "/v1/topics/%2E%2E", "/v1/topics/a%20b"})
     EXPECT_FALSE(log_in_path(request_for(Method::get, path))) << path;
   EXPECT_FALSE(reader_name_in(std::string(256, 'r')));
 }
 
 TEST(LogQuery, NamesOnePlaceAtMost) {
   EXPECT_FALSE(read_of("").value().from);
-  EXPECT_THAT(read_of("from=18%2C5,0").value().offsets, ElementsAre(18, 5, 0));
-  EXPECT_EQ(read_of("from=-10&part=255").value().from, (ReadFrom{ReadFrom::Kind::last, 10}));
-  EXPECT_EQ(read_of("reader=a%20b").value().reader, "a b");
-  for (const char* query : {"from=1&reader=a", "from=1,2&since=1h", "from=1,", "from=1,-1",
-                            "reader=", "part=256", "part=", "raeder=a", "log_id=x"})
+  EXPECT_THAT(read_of("offset=18%2C5,0").value().offsets, ElementsAre(18, 5, 0));
+  EXPECT_EQ(read_of("offset=-10&partition=255").value().from, (ReadFrom{ReadFrom::Kind::last, 10}));
+  EXPECT_EQ(read_of("group=a%20b").value().reader, "a b");
+  for (const char* query : {"offset=1&group=a", "offset=1,2&since=1h", "offset=1,", "offset=1,-1",
+                            "group=", "partition=256", "partition=", "topic_id=x"})
     EXPECT_FALSE(read_of(query)) << query;
 }
 
@@ -81,8 +81,8 @@ TEST(LogEvents, HaveIdsFromWhichAnyMemberGoesOn) {
   StreamText text(true, {});
   EXPECT_EQ(text.of(ReadPlace{TopicId{7}, {18, 0, 0}}), ":\nid: 17,-1,-1@7\n\n");
   EXPECT_THAT(text.of(LogMessages{{{1, 0, 1, 0}}, {with_length("a")}}),
-              StartsWith("id: 17,0,-1@7\ndata: {\"part\":1,\"offset\":0,"));
-  const ReadRequest read = read_of("reader=billing", "17,0,-1@7").value();
+              StartsWith("id: 17,0,-1@7\ndata: {\"partition\":1,\"offset\":0,"));
+  const ReadRequest read = read_of("group=billing", "17,0,-1@7").value();
   EXPECT_THAT(read.offsets, ElementsAre(18, 1, 0));
   EXPECT_EQ(read.log_id, TopicId{7});
   EXPECT_TRUE(read.reader.empty() && read.follow);
@@ -104,7 +104,7 @@ TEST(LogLines, ShowThatTheyLiveByBlanksButDoNotBeginWithOne) {
 TEST(LogAppend, GivesEachLineTheKeyAndLeavesAMessageWithoutOnePlain) {
   const auto append_of = [](std::string query) {
     return std::get<AppendRequest>(read_append(
-        request_for(Method::post, "/v1/logs/orders/messages?" + query, "a\nb"), AppendCall::named_log));
+        request_for(Method::post, "/v1/topics/orders/messages?" + query, "a\nb"), AppendCall::named_log));
   };
   const AppendRequest keyed = append_of("lines&key=k%00");
   ASSERT_TRUE(keyed.is_record_batch);
@@ -113,38 +113,63 @@ TEST(LogAppend, GivesEachLineTheKeyAndLeavesAMessageWithoutOnePlain) {
   EXPECT_EQ(batch.message(1).key, key);
   EXPECT_EQ(batch.message(1).value, "b");
   EXPECT_EQ(keyed.to.hash.value(), records::hash_of_key(key));
-  const AppendRequest plain = append_of("part=2");
+  EXPECT_EQ(append_of("lines=false").count, 1U);
+  const AppendRequest plain = append_of("partition=2");
   EXPECT_FALSE(plain.is_record_batch);
   EXPECT_EQ(plain.to.part, 2u);
 }
 
 TEST(LogAppend, OfAShortBodyIsLargeWorkIfEachLineGetsALongKey) {
-  Request request = request_for(Method::post, "/v1/logs/orders/messages?lines&key=" + std::string(1000, 'k'),
-                                std::string(1000, '\n'));
+  Request request =
+      request_for(Method::post, "/v1/topics/orders/messages?lines&key=" + std::string(1000, 'k'),
+                  std::string(1000, '\n'));
   EXPECT_FALSE(read_small_append(request, AppendCall::named_log));
 }
 
+auto settings_in(std::string_view body) { return read_topic_settings(body, "orders"); }
+
 TEST(LogSettings, LeaveOutWhatTheBodyLeavesOut) {
-  EXPECT_FALSE(read_topic_settings("").value().parts);
-  EXPECT_FALSE(read_topic_settings(R"({"parts":256})").value().retain_ms);
-  EXPECT_EQ(read_topic_settings(R"({"retain":"7d"})").value().retain_ms, 604'800'000u);
-  EXPECT_EQ(read_topic_settings(R"({"retain_ms":null})").value().retain_ms, 0u);
+  EXPECT_FALSE(settings_in("").value().parts);
+  EXPECT_FALSE(settings_in(R"({"partitions":256})").value().retain_ms);
+  EXPECT_EQ(settings_in(R"({"retention":"7d"})").value().retain_ms, 604'800'000u);
+  EXPECT_EQ(settings_in(R"({"retention_ms":null})").value().retain_ms, 0u);
+  for (const char* body : {"[]", "{", R"({"partitions":0})", R"({"partitions":257})", R"({"partitions":"4"})",
+                           R"({"retention":7})", R"({"retention_ms":-1})",
+                           R"({"retention":"1h","retention_ms":1})", R"({"keep":"7d"})", R"({"parts":4})"})
+    EXPECT_FALSE(settings_in(body)) << body;
+  EXPECT_EQ(settings_in(std::string(70'000, ' ')).error().status, 413);
+}
+
+TEST(TopicSettings, TakeCountsOnlyInTheTopicsOwnDescription) {
+  EXPECT_EQ(settings_in(R"({"name":"orders","id":4,"partitions":2,"messages":7,"offsets":[{"next":7}]})")
+                .value()
+                .parts,
+            2U);
+  EXPECT_TRUE(settings_in(R"({"name":"orders","partitions":2})"));
   for (const char* body :
-       {"[]", "{", R"({"parts":0})", R"({"parts":257})", R"({"parts":"4"})", R"({"retain":7})",
-        R"({"retain_ms":-1})", R"({"retain":"1h","retain_ms":1})", R"({"keep":"7d"})"})
-    EXPECT_FALSE(read_topic_settings(body)) << body;
-  EXPECT_EQ(read_topic_settings(std::string(20'000, ' ')).error().status, 413);
+       {R"({"messages":0})", R"({"name":"orders","next":100})", R"({"id":4})", R"({"name":"sales","id":4})"})
+    EXPECT_FALSE(settings_in(body)) << body;
+}
+
+TEST(TopicSettings, RefuseAFieldThatContradictsItsConfig) {
+  EXPECT_TRUE(settings_in(
+      R"({"retention":"1s","cleanup":"compact,delete","configs":{"retention.ms":"1000","cleanup.policy":"delete,compact"}})"));
+  for (const char* body : {R"({"retention_ms":null,"configs":{"retention.ms":"1000"}})",
+                           R"({"cleanup":"delete","configs":{"cleanup.policy":"compact"}})",
+                           R"({"retention_bytes":"1G","configs":{"retention.bytes":null}})"})
+    EXPECT_FALSE(settings_in(body)) << body;
 }
 
 TEST(MoveOfAReader, NamesExactlyOnePlace) {
-  EXPECT_THAT(read_offset_reset(R"({"next":18})", 0).value().offsets, ElementsAre(18));
-  EXPECT_THAT(read_offset_reset(R"({"next":[18,0]})", 0).value().offsets, ElementsAre(18, 0));
-  EXPECT_EQ(read_offset_reset(R"({"next":"start"})", 0).value().to, OffsetReset::To::start);
+  EXPECT_THAT(read_offset_reset(R"({"offset":18})", 0).value().offsets, ElementsAre(18));
+  EXPECT_THAT(read_offset_reset(R"({"offset":[18,0]})", 0).value().offsets, ElementsAre(18, 0));
+  EXPECT_EQ(read_offset_reset(R"({"offset":"earliest"})", 0).value().to, OffsetReset::To::start);
   EXPECT_EQ(read_offset_reset(R"({"since":"2s","back":true})", 5'000).value().time_ms, 3'000u);
   for (const char* body :
-       {"", R"({"next":null})", R"({"next":[]})", R"({"next":-1})", R"({"next":1.5})", R"({"next":"18"})",
-        R"({"next":[[1]]})", R"({"next":{"a":1}})", R"({"next":1,"since":"2h"})", R"({"since":"soon"})",
-        R"({"next":1,"back":1})", R"({"next":1,"part":-1})"})
+       {"", R"({"offset":null})", R"({"next":1})", R"({"offset":"end"})", R"({"offset":[]})",
+        R"({"offset":-1})", R"({"offset":1.5})", R"({"offset":"18"})", R"({"offset":[[1]]})",
+        R"({"offset":{"a":1}})", R"({"offset":1,"since":"2h"})", R"({"since":"soon"})",
+        R"({"offset":1,"back":1})", R"({"offset":1,"partition":-1})"})
     EXPECT_FALSE(read_offset_reset(body, 0)) << body;
 }
 
