@@ -65,9 +65,8 @@ void MessageLines::add(std::string& text, const Stamp& stamp, const LogMessage& 
   add_content(text, message);
 }
 
-void MessageLines::add_of_part(std::string& text, const Stamp& stamp, const LogMessage& message,
-                               const FieldNames& words) {
-  text.append("{\"").append(words.partition).append("\":").append(std::to_string(stamp.part)).append(",");
+void MessageLines::add_of_part(std::string& text, const Stamp& stamp, const LogMessage& message) {
+  text.append("{\"partition\":").append(std::to_string(stamp.part)).append(",");
   add_stamp(text, stamp.offset, stamp.time_ms);
   if (message.own_time_ms && *message.own_time_ms < year_10000_ms)
     text.append("\"own_time\":\"").append(rfc3339(*message.own_time_ms)).append("\",");

@@ -6,7 +6,6 @@
 #include <string>
 #include <string_view>
 
-#include "protocol/field_names.hpp"
 #include "protocol/ids.hpp"
 #include "protocol/packets.hpp"
 #include "protocol/topic_message.hpp"
@@ -22,8 +21,7 @@ class MessageLines {
   // Shows "key" and "headers", too, if the message has some, and null for no value (LG4).
   void add(std::string& text, const Stamp& stamp, const LogMessage& message);
   // Does the same for a consumer of a topic, which also gets the partition, and "own_time" if the message has one.
-  void add_of_part(std::string& text, const Stamp& stamp, const LogMessage& message,
-                   const FieldNames& words = standard_words);
+  void add_of_part(std::string& text, const Stamp& stamp, const LogMessage& message);
 
  private:
   void add_stamp(std::string& text, Offset offset, std::uint64_t time_ms);

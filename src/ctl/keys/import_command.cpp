@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "base/base64.hpp"
+#include "base/file_text.hpp"
 #include "base/join.hpp"
 #include "base/printable.hpp"
 #include "base/size_text.hpp"
@@ -333,8 +334,10 @@ Result<void> check_store_space(const Options& options, Batch lines) {
 int run_import(const Options& options) {
   if (options.registry) return run_schema_copy(options);
   if (options.log.is_named) return run_topic_import(options);
-  const auto text = read_input(options.file);
-  if (!text) return not_done(text.error().what);
+  auto bytes = read_input(options.file);
+  if (!bytes) return not_done(bytes.error().what);
+  const auto text = text_of_file(*std::move(bytes));
+  if (!text) return not_done((options.file.empty() ? "the input" : options.file) + " " + text.error().what);
   // An exporter that has failed leaves an empty pipe. An empty file may be the export of a prefix without keys.
   if (text->find_first_not_of(" \t\r\n") == std::string::npos && !options.yes) {
     if (options.file.empty()) return not_done("the input is empty; --yes accepts that. Nothing was stored");

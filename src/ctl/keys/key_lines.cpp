@@ -11,7 +11,6 @@
 #include "base/json_bounds.hpp"
 #include "base/printable.hpp"
 #include "json_input/json_fields.hpp"
-#include "protocol/text_lines.hpp"
 
 namespace bellwether::ctl {
 namespace {
@@ -166,7 +165,6 @@ Result<KeyLine> read_key(const InputJson& object, std::string_view format) {
 }  // namespace
 
 Result<KeyFile> read_key_file(std::string_view text, std::string_view format) {
-  if (const auto other = other_encoding_of(text)) return wrong(other->what + "; " + other->hint);
   if (text.find('\0') != std::string_view::npos)
     return wrong(
         "it is a binary file, perhaps a snapshot; export the keys with etcdctl get '' --prefix -w json, or "
@@ -175,7 +173,7 @@ Result<KeyFile> read_key_file(std::string_view text, std::string_view format) {
     return wrong(
         R"(it has more levels or values than a list of keys like {"key":"app/limit","value":"5"}; messages need --topic NAME)");
   KeyFile file;
-  const auto entries = entries_of(message_in_line(text, LinePlace::first), file.warnings);
+  const auto entries = entries_of(text, file.warnings);
   if (!entries) return tl::unexpected(entries.error());
   const auto chosen = format.empty() ? recognize_format(*entries, file.warnings) : format;
   if (!chosen) return tl::unexpected(chosen.error());

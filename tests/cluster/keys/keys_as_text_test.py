@@ -113,7 +113,8 @@ class KeysAsText(SharedClusterTest):
         self.assertEqual("2 keys are stored\n", self.read_in(
             b'\xef\xbb\xbf\r\n{ "value": "1", "key": "a" }\r\n  \r\n\r\n{"key":"b","value":"2"}'))
         self.assertEqual(b'{"key":"a","value":"1"}\n{"key":"b","value":"2"}\n', self.export())
-        self.assertIn("iconv -f UTF-16", self.read_in('{"key":"c","value":"3"}'.encode("utf-16"), 1))
+        self.read_in('{"key":"c","value":"€"}\r\n'.encode("utf-16"))
+        self.assertEqual('{"key":"c","value":"€"}\n'.encode(), self.export("c"))
 
     def test_a_mistake_is_named_with_its_line_and_nothing_is_stored(self):
         good = b'{"key":"a","value":"1"}\n\n'

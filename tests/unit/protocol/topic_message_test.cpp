@@ -48,15 +48,15 @@ TEST(LogMessages, AreShownWithTheirPartsAcrossRunsAndPieces) {
   std::string text;
   MessageLines lines;
   for_each_log_message(messages, [&](const Stamp& stamp, const TopicMessage& message) {
-    lines.add_of_part(text, stamp, message, older_words);
+    lines.add_of_part(text, stamp, message);
   });
   EXPECT_EQ(text,
-            R"({"part":2,"offset":7,"time":"1970-01-01T00:00:01.000Z","message":"one"}
-{"part":2,"offset":8,"time":"1970-01-01T00:00:01.000Z","message":""}
-{"part":0,"offset":0,"time":"1970-01-01T00:00:02.000Z","own_time":"1970-01-01T00:00:01.500Z","key":"key",)"
+            R"({"partition":2,"offset":7,"time":"1970-01-01T00:00:01.000Z","message":"one"}
+{"partition":2,"offset":8,"time":"1970-01-01T00:00:01.000Z","message":""}
+{"partition":0,"offset":0,"time":"1970-01-01T00:00:02.000Z","own_time":"1970-01-01T00:00:01.500Z","key":"key",)"
             R"("headers":[{"name":"a","value":"b"},{"name":"a","value":null},{"name":"","base64":"/w=="}],)"
             R"("message":"value"}
-{"part":0,"offset":1,"time":"1970-01-01T00:00:02.000Z","message":null}
+{"partition":0,"offset":1,"time":"1970-01-01T00:00:02.000Z","message":null}
 )");
 }
 
