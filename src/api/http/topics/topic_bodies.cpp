@@ -85,15 +85,17 @@ std::optional<std::uint64_t> size_in(const Json& value) {
 }
 
 // Returns the edits of the topic's configs. A null restores the default.
-tl::expected<std::string, Refusal> policy_edits_in(const Json& object) {
+tl::expected<std::string, Refusal> policy_edits_in(const Json& object, std::string_view edits_by_name) {
   std::string edits;
   const auto add = [&edits](const char* config, const Json& value, const std::string& text) {
     edits += value.is_null() ? config_edit(config, std::nullopt) : config_edit(config, text);
   };
   if (const auto size = object.find("retention_bytes"); size != object.end()) {
     const auto bytes = size_in(*size);
-    // A size of 0 would delete everything, whereas a "retention_ms" of 0 keeps everything.
-    if (!size->is_null() && bytes.value_or(0) == 0)
+    // A size of 0 would delete everything, whereas a "retention_ms" of 0 keeps everything. So only the config
+    // can set it, and the field may merely agree.
+    const auto by_config = policy_of(edit_configs({}, edits_by_name)).retain_bytes;
+    if (!size->is_null() && (!bytes || (bytes == 0 && by_config != 0)))
       return not_understood(R"("retention_bytes" is not a size above 0)",
                             R"(send a number, "10G", or null for no limit)");
     add("retention.bytes", *size, std::to_string(bytes.value_or(0)));
@@ -204,7 +206,7 @@ tl::expected<TopicChange, Refusal> read_topic_settings(std::string_view body, st
     if (change.retain_ms && change.retain_ms != retain_ms) return contradicting_config();
     change.retain_ms = retain_ms;
   }
-  auto edits = policy_edits_in(*object);
+  auto edits = policy_edits_in(*object, change.edits_by_name);
   if (!edits) return tl::unexpected(edits.error());
   if (contradict(change.edits_by_name, *edits)) return contradicting_config();
   change.config_edits = change.edits_by_name + *edits;

@@ -152,6 +152,8 @@ TEST(TopicSettings, TakeCountsOnlyInTheTopicsOwnDescription) {
 }
 
 TEST(TopicSettings, RefuseAFieldThatContradictsItsConfig) {
+  EXPECT_TRUE(settings_in(R"({"retention_bytes":0,"configs":{"retention.bytes":"0"}})"));
+  EXPECT_FALSE(settings_in(R"({"retention_bytes":0})"));
   EXPECT_TRUE(settings_in(
       R"({"retention":"1s","cleanup":"compact,delete","configs":{"retention.ms":"1000","cleanup.policy":"delete,compact"}})"));
   for (const char* body : {R"({"retention_ms":null,"configs":{"retention.ms":"1000"}})",
