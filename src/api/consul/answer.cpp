@@ -19,14 +19,11 @@ class WorkedPieces : public http::Pieces, public std::enable_shared_from_this<Wo
       : service_(service),
         source_(std::move(answer.source)),
         kept_bytes_(answer.kept_bytes),
-        is_json_(answer.response.type == json_type),
         maker_(std::make_shared<Maker>(std::move(answer.piece), std::move(answer.rest))) {
     if (is_pretty) maker_->indenter.emplace();
   }
 
   std::size_t kept_bytes() const override { return kept_bytes_; }
-  // The bellwetherctl of the release 0ea03a2 cannot read chunks.
-  bool may_end_by_closing() const override { return is_json_; }
   bool is_finite() const override { return true; }
   void start(std::function<void()> on_more) override { on_more_ = std::move(on_more); }
 
@@ -71,7 +68,6 @@ class WorkedPieces : public http::Pieces, public std::enable_shared_from_this<Wo
   service::Service& service_;
   const std::optional<state::Store> source_;
   const std::size_t kept_bytes_;
-  const bool is_json_;
   const StepName name_ = StepName::current();
   const std::shared_ptr<Maker> maker_;
   std::function<void()> on_more_;

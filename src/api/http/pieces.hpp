@@ -29,9 +29,6 @@ class Pieces {
   virtual Piece dismiss(const ErrorAnswer&) { return {.text = {}, .breaks_off = true}; }
   // Returns how much memory this answer alone keeps for later pieces. The budget of all clients counts it.
   virtual std::size_t kept_bytes() const { return 0; }
-  // Returns true if a client that has the connection closed behind this answer is to get it without chunks. The answer's own
-  // text then has to show whether it is whole.
-  virtual bool may_end_by_closing() const { return false; }
   // Returns true if the body soon ends by itself. A client that has closed its own half of the connection still gets it then.
   virtual bool is_finite() const { return false; }
 };

@@ -466,7 +466,6 @@ asio::awaitable<Packet> Session::await_answer(Question question, bool watches_in
 asio::awaitable<bool> Session::stream(Response response, Manner manner) {
   if (span_ && is_open_) note_status(span_, response.status);
   const std::shared_ptr<Pieces> pieces = std::move(response.pieces);
-  if (!manner.keeps_alive && pieces->may_end_by_closing()) manner.takes_chunks = false;
   if (!manner.takes_chunks) manner.keeps_alive = false;
   std::string text = encode_stream_head(response.type, manner, wall_clock_ms(), response.headers);
   auto on_more = [weak = weak_from_this()] {
