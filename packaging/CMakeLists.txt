@@ -26,7 +26,7 @@ file(CONFIGURE OUTPUT ${described}/changelog CONTENT "bellwether (${PROJECT_VERS
 install(CODE "set(source \"${CMAKE_CURRENT_SOURCE_DIR}\")\nset(built \"${described}\")")
 install(SCRIPT install.cmake)
 install(FILES ${PROJECT_SOURCE_DIR}/README.md ${PROJECT_SOURCE_DIR}/ARCHITECTURE.md ${PROJECT_SOURCE_DIR}/CONTRIBUTING.md
-  ${PROJECT_SOURCE_DIR}/SECURITY.md DESTINATION share/doc/bellwether)
+  ${PROJECT_SOURCE_DIR}/CHANGELOG.md ${PROJECT_SOURCE_DIR}/SECURITY.md DESTINATION share/doc/bellwether)
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/docs DESTINATION share/doc/bellwether)  # which the README leads to
 install(FILES ${PROJECT_SOURCE_DIR}/LICENSE DESTINATION share/doc/bellwether RENAME copyright)
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/deploy/ DESTINATION share/doc/bellwether/examples)

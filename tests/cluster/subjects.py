@@ -86,7 +86,7 @@ SUBJECTS = {
     "tests/cluster/support/serializers": "registry_*",
     "tests/cluster/support/vm": "deployments",
     "tests/library": "library beliefs logins_programs",
-    "tests/releases": "release",
+    "tests/releases": "release kafka_timestamps",
     "tools/bench": "bench",
     "tools/demo": "demo",
     "tools/harness/demo.py": "demo",

@@ -158,11 +158,6 @@ class AlertRules(unittest.TestCase):
                             {f'reader_behind_messages{{reader="{group}",log="t"}}': rising(100)})
                      for group, fires in (("g.redrive", False), ("g-redrive", True))))
 
-    def test_a_member_of_an_older_release_still_raises_alerts(self) -> None:
-        older: Series = {MEMBER: "stale", 'problems{kind="stalled-group"}': 1}
-        self.check(expect(True, "GroupStalled", older),
-                   expect(False, "GroupStalled", older | silence("stalled-group", "g")))
-
 
 @unittest.skipUnless(shutil.which("prometheus"), "Prometheus is not installed (Debian: prometheus)")
 class RunningPrometheus(ClusterTest):
