@@ -109,7 +109,7 @@ TEST_F(MessagesTest, AProducerIsGivenAnIdWhetherOrNotABodyIsSent) {
   service.answer = Registered{ProducerId{17}};
   connect();
   send("POST /v1/producers HTTP/1.1\r\nHost: x\r\n\r\n" + post("/v1/producers", "") +
-       post("/v1/producers", "x"));
+       post("/v1/producers", "{}"));
   ASSERT_TRUE(wait_for("{\"producer\":17}", 3));
 }
 
