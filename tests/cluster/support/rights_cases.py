@@ -141,6 +141,8 @@ class Cases:
             "PUT /v1/silences": [SILENCE],
             "DELETE /v1/silences": [Http(method, SILENCE.target, before=(SILENCE,))],
             "DELETE /v1/transactions/*": [Http(method, "/v1/transactions/app-unknown", status=404)],
+            "GET /v1/logs": [Http(method, "/v1/topics")],
+            "GET /v1/readers": [Http(method, "/v1/groups")],
             "GET /v1/logs/*": [Http(method, "/v1/topics/app-log")],
             "PUT /v1/logs/*": [Http(method, MAKE_LOG.target, {"retention": "1h"}, before=(MAKE_LOG,))],
             "PUT /v1/logs/* that creates a topic": [MAKE_LOG._replace(before=(MAKE_LOG, REMOVE_LOG))],
