@@ -1,6 +1,9 @@
 // bellwetherctl export --topic: prints a topic for `import` (docs/topics.md).
 #include <algorithm>
+#include <asio/steady_timer.hpp>
+#include <chrono>
 #include <nlohmann/json.hpp>
+#include <optional>
 #include <random>
 #include <string>
 
@@ -16,6 +19,10 @@
 namespace bellwether::ctl {
 namespace {
 
+// Kafka's clients give a transaction one minute by default, so that of a crashed producer is aborted within this time.
+constexpr std::chrono::minutes transactions_wait{1};
+constexpr std::chrono::milliseconds held_back_poll_interval{500};
+
 class TopicExport {
  public:
   TopicExport(const Options& options, const TopicFacts& topic)
@@ -28,10 +35,26 @@ class TopicExport {
     events.on_log_messages = [this](const LogMessages& messages) { return add(messages); };
     asio::io_context io(1);
     client::Tail tail(client::Members(options_.members), terms, std::random_device{}(), events);
-    const Result<Offset> end = complete(io, tail.run(options_.timeout));
-    if (!end) return tl::unexpected(end.error());
-    if (outcome_ && is_read_ && write()) warn_if_held_back(tail.reading().next());
-    return outcome_;
+    std::optional<std::chrono::steady_clock::time_point> deadline;
+    for (;;) {
+      // A slow reader of stdout prolongs a pass, so only a pass that has begun after the deadline is the last one.
+      const bool is_last_pass = deadline && std::chrono::steady_clock::now() >= *deadline;
+      const Result<Offset> end = complete(io, tail.run(options_.timeout));
+      if (!end) return tl::unexpected(end.error());
+      if (!outcome_ || !is_read_ || !write()) return outcome_;
+      const std::string obstacle = open_transaction_at(tail.reading().next());
+      if (obstacle.empty()) return {};
+      if (is_last_pass)
+        return failure(std::errc::timed_out, obstacle +
+                                                 " is still open. Export again when it has ended; "
+                                                 "bellwetherctl transactions lists and aborts transactions");
+      if (!deadline) {
+        warn("waiting up to a minute for " + obstacle);
+        deadline = std::chrono::steady_clock::now() + transactions_wait;
+      }
+      asio::steady_timer(io, held_back_poll_interval).wait();
+      io.restart();
+    }
   }
 
   int print_last_line() {
@@ -40,14 +63,16 @@ class TopicExport {
   }
 
  private:
-  // The export reads committed, so an open transaction hides all later messages of its partitions.
-  void warn_if_held_back(const std::vector<Offset>& reached) const {
+  // A committed read ends at an open transaction (TX9). Returns an empty text once each partition has been read up
+  // to the end that it had at the export's start, so transactions that began later delay nothing.
+  std::string open_transaction_at(const std::vector<Offset>& reached) const {
     const nlohmann::json partitions = nlohmann::json::parse(topic_.json).at("offsets");
     for (std::size_t at = 0; at < std::min(reached.size(), partitions.size()); ++at) {
-      if (reached[at] >= partitions[at].at("next").get<Offset>()) continue;
-      warn("the export of partition " + std::to_string(at) + " ends before offset " +
-           std::to_string(reached[at]) + ", where a transaction is open; see bellwetherctl transactions");
+      if (reached[at] < partitions[at].at("next").get<Offset>())
+        return "the transaction at offset " + std::to_string(reached[at]) + " of partition " +
+               std::to_string(at);
     }
+    return {};
   }
 
   bool add(const LogMessages& messages) {

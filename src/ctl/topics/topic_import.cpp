@@ -101,8 +101,12 @@ int run_topic_import(const Options& options) {
   // An export that has failed at once leaves an empty pipe.
   if (file->messages == 0 && file->partitions == 0) return not_done("the input is empty. Nothing was stored");
   if (file->is_incomplete) {
-    warn("the input is incomplete: it ends after " + count_of_messages(file->messages) +
-         ", before the last line of its export");
+    const std::string doubt = "the input is incomplete: it ends after " + count_of_messages(file->messages) +
+                              ", before the last line of its export";
+    // A pipeline has the exit status of its last command, so the import has to fail if the export did.
+    if (!options.yes && !asks_first(options))
+      return not_done(doubt + "; --yes imports it anyway. Nothing was stored");
+    warn(doubt);
     if (!is_meant(options, "Import it anyway?")) return 1;
   }
   const auto topic = topic_for_import(options, *file);

@@ -136,6 +136,7 @@ class TopicCopies(WithCtl, SharedClusterTest):
         self.ctl("import", "--topic", "cut", stdin=self.ctl("export", "--topic", "whole"))
         self.ctl("append", "--topic", "whole", stdin="a\nb\n")
         lines = self.ctl("export", "--topic", "whole").encode().splitlines(keepends=True)
+        self.assertIn("incomplete", self.refused_import("cut", b"".join(lines[:2])))
         for count in (1, 2, 3):
             done = self.cluster.ctl("import", "--topic", "cut", "--yes", stdin=b"".join(lines[:count]))
             self.assertEqual((0, count < 3), (done.returncode, b"incomplete" in done.stderr), done)

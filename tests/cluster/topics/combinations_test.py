@@ -363,6 +363,8 @@ class Combinations(BackupTest):
         export.stdout.readline()
         self.write(topic)
         may_fail = getattr(self, event)(topic)
+        # The export waits for the transactions that were open at its start.
+        self.event_abort(topic)
         text, errors = export.communicate(timeout=120)
         with self.subTest("export_during", seed=SEED, event=event, after=self.history[-6:]):
             if export.returncode == 0:
@@ -502,7 +504,23 @@ class Combinations(BackupTest):
                          messages_of(self.lines(topic, f"since={since}")))
 
     def read_export(self, topic: Topic) -> None:
-        exported = self.command("export", "--topic", topic.name)
+        with tempfile.TemporaryFile() as file:
+            command = [self.cluster.program("bellwetherctl"), "export", "--topic", topic.name, "--clusterip",
+                       random.choice(self.cluster.running()).address]
+            with processes.start(command, stdout=file, stderr=subprocess.PIPE) as export:
+                if said := export.stderr.readline():
+                    export.kill()
+            file.seek(0)
+            exported = file.read()
+        if said:
+            self.assertIn(b"waiting up to a minute for the transaction", said)
+            self.assertTrue(any(one.transaction.is_open for one in topic.records().values()))
+            # An export keeps back its last line until it is complete.
+            written, committed = messages_of(parsed(exported)), topic.committed()
+            self.assertEqual([one for one in committed if one in written], written)
+            self.assertLessEqual(len(committed) - len(written), 1)
+            return
+        self.assertEqual(0, export.returncode)
         self.assertEqual(topic.committed(), messages_of(parsed(exported)))
         self.command("import", "--topic", "copy", stdin=exported.decode())
         copied = parsed(self.command("export", "--topic", "copy"))

@@ -252,6 +252,21 @@ class CommittedReads(WithPrograms, WithClients, BackupTest):
         until(lambda: "c" in read(node), "the open transaction has ended")
         self.assertEqual(("aac", "aabbc"), (read(node), read(node, "uncommitted")))
 
+    def test_an_export_waits_only_for_the_transactions_that_were_open_at_its_start(self) -> None:
+        node = self.start(partitions=2)
+        self.write(self.one, "a", ends=False)
+        self.write(self.other, "b", 0, 1)
+        with subprocess.Popen([self.cluster.program("bellwetherctl"), "export", "--topic", "orders", "--clusterip",
+                               node.address], stdout=subprocess.PIPE, stderr=subprocess.PIPE) as export:
+            assert export.stderr is not None
+            self.assertIn(b"for the transaction at offset 0 of partition 0", export.stderr.readline())
+            self.write(self.other, "C", 0, 1, ends=False)
+            self.assertEqual(0, self.one.end(True))
+            exported = export.communicate(timeout=120)[0]
+        self.assertEqual(0, export.returncode)
+        self.assertEqual(0, self.cluster.ctl("import", "--topic", "copy", stdin=exported).returncode)
+        self.assertEqual([b"a", b"b", b"b"], sorted(self.cluster.ctl("tail", "--topic", "copy").stdout.split()))
+
     def test_copies_of_a_topic_have_only_committed_messages(self) -> None:
         node = self.start()
 
@@ -264,7 +279,6 @@ class CommittedReads(WithPrograms, WithClients, BackupTest):
         self.assertEqual((1, ""), export())
         self.write(self.one, "C", ends=False)
         self.write(self.other, "d")
-        self.assertIn("ends before offset 4, where a transaction is open", export()[1])
         held = rb"the transaction one, open for .*, holds back partition 0 of orders from offset 4"
         self.assertRegex(self.cluster.ctl("topic", "orders", at=node).stdout, held)
         self.assertRegex(self.cluster.ctl("tail", "--topic", "orders", at=node).stderr, held)
