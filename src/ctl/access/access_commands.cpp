@@ -2,7 +2,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <cstdio>
+#include <optional>
 #include <string>
 
 #include "access/authority.hpp"
@@ -31,15 +31,26 @@ std::string why_useless(const std::string& text) {
   return {};
 }
 
-// `> FILE` makes a file that every user can read, unless the umask forbids it.
-void warn_about_readers(const char* what) {
+// Returns the mode of stdout if that is a regular file to which other users have access.
+std::optional<mode_t> exposed_mode_of_stdout() {
   struct stat status {};
   const bool is_file = ::fstat(STDOUT_FILENO, &status) == 0 && S_ISREG(status.st_mode);
-  if (!is_file || (status.st_mode & S_IROTH) == 0) return;
-  std::fprintf(stderr,
-               "bellwetherctl: every user of this machine can read the file with this %s: chmod 600 fixes "
-               "that, and umask 077 prevents it\n",
-               what);
+  return is_file && (status.st_mode & S_IRWXO) != 0 ? std::optional(status.st_mode) : std::nullopt;
+}
+
+// With the usual umask, `> FILE` makes a file that every user can read. The group keeps its access, because a
+// service may read the file through it.
+int print_credential(const std::string& what, const std::string& text) {
+  if (const auto mode = exposed_mode_of_stdout()) {
+    // Some file systems accept the call and keep the mode.
+    if (::fchmod(STDOUT_FILENO, *mode & (ALLPERMS ^ S_IRWXO)) != 0 || exposed_mode_of_stdout())
+      return not_done(
+          "the " + what +
+          " was not written: every user has access to the output file, and this command cannot change that. "
+          "Run chmod o= on the file first, or write to it through a pipe");
+    warn("removed other users' access to the file with this " + what + " (chmod o=)");
+  }
+  return print(text);
 }
 
 }  // namespace
@@ -48,16 +59,14 @@ int run_token(const Options& options) {
   if (const std::string why = why_useless(options.grant); !why.empty()) return not_done(why);
   const auto token = access::make_token(options.keyring->newest(), options.grant);
   if (!token) return not_done(token.error().what);
-  warn_about_readers("token");
-  return print(*token + "\n");
+  return print_credential("token", *token + "\n");
 }
 
 int run_certificate(const Options& options) {
   if (const std::string why = why_useless(options.grant); !why.empty()) return not_done(why);
   const auto certificate = access::make_client_certificate(options.keyring->newest(), options.grant);
   if (!certificate) return not_done(certificate.error().what);
-  warn_about_readers("key");
-  return print(*certificate);
+  return print_credential("key", *certificate);
 }
 
 int run_authority(const Options& options) {

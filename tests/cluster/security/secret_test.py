@@ -248,15 +248,15 @@ class Token(ClusterTest):
         for words in (("read", "read"), ("backup", "backup", "until=2999-06-30"), ("put", "get=app/")):
             self.assertEqual(0, self.make(*words).returncode, words)
 
-    def test_in_a_file_that_everybody_can_read_causes_a_warning(self):
-        for umask, warning in ((0o022, "every user of this machine can read"), (0o077, "")):
-            path = self.cluster.directory / f"{umask}.token"
+    def test_in_a_file_is_closed_to_other_users(self):
+        for before, after in ((0o644, 0o640), (0o666, 0o660), (0o600, 0o600)):
+            path = self.cluster.directory / f"{before}.token"
             with path.open("w") as file:
-                path.chmod(0o666 & ~umask)
+                path.chmod(before)
                 done = self.make("web", "read", into=file)
-            self.assertEqual(0, done.returncode)
-            self.assertIn(warning, done.stderr)
-            self.assertEqual(bool(warning), bool(done.stderr))
+            self.assertEqual((0, after), (done.returncode, path.stat().st_mode & 0o777))
+            self.assertEqual(before != after, "removed other users' access" in done.stderr)
+            self.assertTrue(path.read_text())
 
 
 class ClosedNode(ClusterTest):
