@@ -94,6 +94,15 @@ class ServiceAgent {
     return found == instances.end() ? nullptr : &*found;
   }
 
+  // Returns the address under which the catalog lists the service once it is registered at this member.
+  Result<std::string> address_of(const ServiceOptions& service) const {
+    const std::string port = service.port == 0 ? "" : ":" + std::to_string(service.port);
+    if (!service.address.empty()) return service.address + port;
+    return ask({.target = "/v1/agent/self"}).map([&port](const client::MemberResponse& self) {
+      return Json::parse(self.body).at("Member").at("Addr").get<std::string>() + port;
+    });
+  }
+
  private:
   ServiceAgent(Options options, const std::string& address, NodeId member)
       : options_(std::move(options)), member_(member) {
@@ -103,6 +112,20 @@ class ServiceAgent {
   Options options_;
   NodeId member_;
 };
+
+// The id defaults to the name, so a second instance would silently take the place of the first one.
+Result<void> check_same_instance(const ServiceAgent& agent, const ServiceOptions& service,
+                                 const ListedInstance* listed) {
+  if (!service.id.empty() || listed == nullptr) return {};
+  const auto address = agent.address_of(service);
+  if (!address) return tl::unexpected(address.error());
+  if (*address == listed->address) return {};
+  return failure(
+      std::errc::file_exists,
+      "the instance at " + printable(*address) + " is not registered, because " + listed->in_words() +
+          " has its id. Give a second instance an --id of its own, or replace the first one with --id " +
+          printable(listed->id));
+}
 
 int refuse_to_deregister(const ListedInstances& instances, const std::string& id, bool may_force) {
   constexpr std::size_t named_max = 5;
@@ -124,17 +147,22 @@ int run_register(const Options& options) {
   if (!agent) return not_done(agent.error().what);
   const auto before = agent->instances_called(id);
   if (!before) return not_done(before.error().what);
+  const ListedInstance* former = agent->own_in(*before, id);
+  if (const auto same = check_same_instance(*agent, service, former); !same)
+    return not_done(same.error().what);
   const auto registered = agent->ask({.method = "PUT",
                                       .target = "/v1/agent/service/register?replace-existing-checks",
                                       .body = registration_of(service)});
   if (!registered) return not_done(registered.error().what);
   const ListedInstances after = agent->instances_called(id).value_or(ListedInstances());
-  const ListedInstance* former = agent->own_in(*before, id);
   const ListedInstance* present = agent->own_in(after, id);
+  // A registration has no condition, so another command may have replaced this instance in the meantime.
+  if (const auto same = check_same_instance(*agent, service, present);
+      !same && same.error().code == std::errc::file_exists)
+    return not_done(same.error().what);
   std::string words = (present == nullptr ? printable(id) : present->in_words()) + " is registered";
   if (former != nullptr && present != nullptr && former->address != present->address)
-    words += " in place of the instance at " + printable(former->address) +
-             "; a second instance needs an --id of its own";
+    words += " in place of the instance at " + printable(former->address);
   return print_done(options, words);
 }
 

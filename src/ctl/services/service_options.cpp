@@ -46,32 +46,33 @@ settings::Reader into_meta(ServiceOptions& service) {
 }
 
 std::vector<settings::Flag> instance_flags(ServiceOptions& service) {
-  return {{.names = "NAME",
-           .help = "the name by which others find the service",
-           .reader = into_filled_text(service.name),
-           .is_required = true},
-          {.names = "--id",
-           .value = "ID",
-           .help = "distinguishes instances at one member (default: the name)",
-           .reader = into_filled_text(service.id)},
-          {.names = "--address",
-           .value = "HOST",
-           .help = "where the service runs (default: the host of the member that is asked)",
-           .reader = into_service_host(service.address)},
-          {.names = "--port",
-           .value = "N",
-           .help = "the port of the service",
-           .reader = settings::into_whole_number(service.port, 1)},
-          {.names = "--tag",
-           .value = "TAG",
-           .help = "a tag; may be given several times",
-           .reader = settings::into_texts(service.tags),
-           .may_repeat = true},
-          {.names = "--meta",
-           .value = "NAME=VALUE",
-           .help = "metadata of the service; may be given several times",
-           .reader = into_meta(service),
-           .may_repeat = true}};
+  return {
+      {.names = "NAME",
+       .help = "the name by which others find the service",
+       .reader = into_filled_text(service.name),
+       .is_required = true},
+      {.names = "--id",
+       .value = "ID",
+       .help = "distinguishes instances at one member, and lets one change its address (default: the name)",
+       .reader = into_filled_text(service.id)},
+      {.names = "--address",
+       .value = "HOST",
+       .help = "where the service runs (default: the host of the member that is asked)",
+       .reader = into_service_host(service.address)},
+      {.names = "--port",
+       .value = "N",
+       .help = "the port of the service",
+       .reader = settings::into_whole_number(service.port, 1)},
+      {.names = "--tag",
+       .value = "TAG",
+       .help = "a tag; may be given several times",
+       .reader = settings::into_texts(service.tags),
+       .may_repeat = true},
+      {.names = "--meta",
+       .value = "NAME=VALUE",
+       .help = "metadata of the service; may be given several times",
+       .reader = into_meta(service),
+       .may_repeat = true}};
 }
 
 std::vector<settings::Flag> check_flags(ServiceOptions& service) {
@@ -114,8 +115,8 @@ std::vector<settings::Flag> check_flags(ServiceOptions& service) {
 }  // namespace
 
 settings::Command define_register(Options& options) {
-  auto defined = talking(Command::register_service,
-                         "register a service with its checks, or replace the one with the same id", options);
+  auto defined =
+      talking(Command::register_service, "register a service with its checks, or update it", options);
   for (const auto& flags : {instance_flags(options.service), check_flags(options.service)})
     defined.flags.insert(defined.flags.end(), flags.begin(), flags.end());
   defined.footer =

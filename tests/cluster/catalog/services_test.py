@@ -153,10 +153,12 @@ class ServicesByCommand(SharedClusterTest):
             self.said(f"register job {flags}")
             self.assertIn(health, self.said("services job"))
 
-    def test_name_the_instance_that_is_replaced(self):
-        self.said("register db --port 1")
-        self.assertNotIn("in place", self.said("register db --port 1"))
-        self.assertIn("in place of the instance at 127.0.0.1:1", self.said("register db --port 2"))
+    def test_replace_an_instance_at_another_address_only_by_its_id(self):
+        for flags in ("--port 1", "--port 1 --tag new", "--port 1 --address 127.0.0.1", "--port 1"):
+            self.assertNotIn("in place", self.said(f"register db {flags}"))
+        for flags in ("--port 2", "--port 1 --address 127.0.0.2", ""):
+            self.assertIn("db at 127.0.0.1:1 (member 1) has its id", self.said(f"register db {flags}", status=1))
+        self.assertIn("in place of the instance at 127.0.0.1:1", self.said("register db --id db --port 2"))
 
     def test_of_another_member_are_removed_only_by_force(self):
         self.said("register web --port 1")
