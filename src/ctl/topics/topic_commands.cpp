@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdio>
+#include <map>
 #include <nlohmann/json.hpp>
 #include <string>
 #include <vector>
@@ -193,31 +194,35 @@ bool is_change_meant(const Options& options, const std::string& path, const Resu
                                " messages of " + cell(*topic, "name") + ". Go on?");
 }
 
-// Returns "billing 3, audit 0" for the first few consumer groups of the topic.
-std::string groups_of(const Json& topic, const Json& groups) {
+// Returns a text such as "billing 3, audit 0" for each topic that has groups. It names the first few.
+std::map<std::string, std::string> lags_by_topic(const Json& groups) {
   constexpr std::size_t named_max = 5;
-  std::string text;
-  std::size_t count = 0;
+  std::map<std::string, std::string> texts;
+  std::map<std::string, std::size_t> counts;
   for (const Json& group : groups) {
     for (const Json& read : group.at("topics")) {
-      if (read.at("topic") != topic.at("name") || ++count > named_max) continue;
-      add_to_list(text, cell(group, "name") + " " + cell(read, "lag"));
+      const std::string topic = cell(read, "topic");
+      if (++counts[topic] <= named_max)
+        add_to_list(texts[topic], cell(group, "name") + " " + cell(read, "lag"));
     }
   }
-  if (count > named_max) text += " and " + std::to_string(count - named_max) + " more";
-  return count == 0 ? "-" : text;
+  for (const auto& [topic, count] : counts) {
+    if (count > named_max) texts[topic] += " and " + std::to_string(count - named_max) + " more";
+  }
+  return texts;
 }
 
 std::string show_topics(const Json& answer, const Options& options) {
   // A token that may only append sees the topics, and no groups.
   const auto found = ask_for_json(options, {.target = "/v1/groups"});
   if (!found) warn("groups are not shown: " + found.error().what);
-  const Json groups = found ? found->at("groups") : Json::array();
+  const auto lags = lags_by_topic(found ? found->at("groups") : Json::array());
   std::vector<TableRow> rows = {topic_heading()};
   rows.back().emplace_back("group lag");
   for (const Json& topic : answer.at("topics")) {
     rows.push_back(row_of_topic(topic));
-    rows.back().push_back(groups_of(topic, groups));
+    const auto lag = lags.find(cell(topic, "name"));
+    rows.back().push_back(lag == lags.end() ? "-" : lag->second);
   }
   return as_table(rows);
 }
