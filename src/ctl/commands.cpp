@@ -45,9 +45,7 @@ int ask_and_show(const Options& options, const Packet& question, Show show, std:
 int run_status(const Options& options) {
   std::string asked;
   const auto show = [&](const StatusAnswer& answer) {
-    // The status matters most when the cluster is in trouble, so it does not wait long for the topics.
-    const auto topics = ask_http({asked}, std::chrono::seconds(1), {.target = "/v1/topics?local&brief"});
-    return show_status(answer, viewer_of(options), topics ? summarize_topics(topics->body) : "",
+    return show_status(answer, viewer_of(options), topic_totals_at(asked).value_or(TopicTotals()).summary,
                        problems_at(asked, options));
   };
   return ask_and_show<StatusAnswer>(options, StatusRequest(), show, &asked);

@@ -11,9 +11,11 @@
 #include "base/size_text.hpp"
 #include "client/describe.hpp"
 #include "ctl/backup/backup_view.hpp"
+#include "ctl/http_calls.hpp"
 #include "ctl/output.hpp"
 #include "ctl/table.hpp"
 #include "settings/credentials.hpp"
+#include "storage/recovery/inspection.hpp"
 
 namespace bellwether::ctl {
 namespace {
@@ -178,24 +180,22 @@ Viewer viewer_of(const Options& options) {
           .name = has_secret ? access::as_name(settings::user_and_host()) : std::string()};
 }
 
-std::string summarize_topics(std::string_view listing) {
-  constexpr std::size_t named_max = 3;
-  const auto json = nlohmann::json::parse(listing, nullptr, false);
-  if (!json.contains("topics")) return {};
-  std::vector<std::pair<std::uint64_t, std::string>> topics;
-  std::uint64_t total = 0;
-  for (const auto& topic : json.at("topics"))
-    total +=
-        topics.emplace_back(topic.at("messages").get<std::uint64_t>(), topic.at("name").get<std::string>())
-            .first;
-  if (std::ranges::all_of(topics, [](const auto& topic) { return topic.second == messages_log_name; }))
-    return {};
-  std::ranges::stable_sort(topics, std::greater(), [](const auto& topic) { return topic.first; });
-  std::string text = std::to_string(total) + (total == 1 ? " message in " : " messages in ") +
-                     std::to_string(topics.size()) + (topics.size() == 1 ? " topic" : " topics");
-  for (std::size_t at = 0; at < std::min(topics.size(), named_max); ++at)
-    text += (at == 0 ? " (" : ", ") + printable(topics[at].second) + ": " + std::to_string(topics[at].first);
-  return text + (topics.size() > named_max ? ", ...)" : ")");
+std::optional<TopicTotals> topic_totals_at(const std::string& address) {
+  // The status matters most when the cluster is in trouble, so it does not wait long for the topics.
+  const auto listing = ask_http({address}, std::chrono::seconds(1), {.target = "/v1/topics?local&brief"});
+  const auto json = nlohmann::json::parse(listing ? listing->body : "", nullptr, false);
+  if (!json.contains("topics") || json.at("topics").empty()) return std::nullopt;
+  TopicTotals totals;
+  std::vector<storage::TopicCount> topics;
+  for (const auto& topic : json.at("topics")) {
+    topics.push_back({topic.at("name").get<std::string>(), topic.at("messages").get<std::uint64_t>()});
+    totals.kept += topics.back().messages;
+    // The field `appended` is there only if a restore has skipped offsets.
+    totals.appended += topic.value("appended", topic.at("next").get<std::uint64_t>());
+  }
+  if (topics.size() > 1 || topics.front().name != messages_log_name)
+    totals.summary = storage::summarize(std::move(topics));
+  return totals;
 }
 
 std::string show_members_and_advice(const StatusAnswer& status, const Viewer& viewer) {

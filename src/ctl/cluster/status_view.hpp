@@ -2,6 +2,8 @@
 // Threads: one.
 #pragma once
 
+#include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -19,8 +21,14 @@ struct Viewer {
 
 Viewer viewer_of(const Options& options);
 
-// Sums up the response to GET /v1/topics. Returns an empty text if it lists no topic but `messages`.
-std::string summarize_topics(std::string_view listing);
+struct TopicTotals {
+  // The summary is empty if the only topic is `messages`, which the status describes.
+  std::string summary;
+  std::uint64_t kept = 0;
+  std::uint64_t appended = 0;
+};
+// Sums up the member's topics. Returns nullopt if it lists none to this token, or does not respond within a second.
+std::optional<TopicTotals> topic_totals_at(const std::string& address);
 // `topics` is such a summary. `problems` is nullopt if the list was not fetched, and the status's own warnings are shown then.
 std::string show_status(const StatusAnswer& status, const Viewer& viewer, const std::string& topics = {},
                         const std::optional<std::string>& problems = {});

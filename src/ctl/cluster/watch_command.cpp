@@ -58,7 +58,7 @@ int run_watch(const Options& options) {
     if (is_interrupted()) break;
     const auto now = wall_clock_ms();
     if (answer) {
-      view.see(*answer, now);
+      view.see(*answer, options.json ? std::nullopt : topic_totals_at(members.candidates().front()), now);
     } else {
       view.miss(answer.error().what);
     }

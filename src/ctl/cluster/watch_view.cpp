@@ -68,13 +68,15 @@ std::string clipped_line(std::string_view line, std::size_t columns) {
 
 }  // namespace
 
-void WatchView::see(StatusAnswer status, std::uint64_t now_ms) {
-  if (last_ && now_ms > last_ms_) {
-    const auto grown = status.next_offset - std::min(last_->next_offset, status.next_offset);
+void WatchView::see(StatusAnswer status, std::optional<TopicTotals> topics, std::uint64_t now_ms) {
+  if (topics_ && topics && now_ms > last_ms_) {
+    const auto grown = topics->appended - std::min(topics_->appended, topics->appended);
     rates_.push_back(static_cast<double>(grown) * 1000 / static_cast<double>(now_ms - last_ms_));
     if (rates_.size() > rates_max) rates_.pop_front();
   }
   last_ = std::move(status);
+  topics_ = std::move(topics);
+  if (!topics_) rates_.clear();
   last_ms_ = now_ms;
   missed_.clear();
   note_leader(now_ms);
@@ -100,7 +102,7 @@ std::string WatchView::screen(std::uint64_t now_ms, const Viewer& viewer) const 
     text += (viewer.has_colour ? "\x1b[31m" : "") + missed_ + age + (viewer.has_colour ? "\x1b[0m\n" : "\n");
   }
   if (!last_) return text;
-  text += "\n" + show_status(*last_, viewer);
+  text += "\n" + show_status(*last_, viewer, topics_ ? topics_->summary : "");
   if (!rates_.empty()) text += "\n" + bars_of(rates_) + "  " + in_words(rate()) + "\n";
   text += "\n";
   for (const Change& change : changes_) text += clock_of(change.at_ms) + "  " + change.what + "\n";
@@ -112,8 +114,8 @@ std::string WatchView::line(std::uint64_t now_ms) const {
   if (!missed_.empty() || !last_) return text + missed_ + "\n";
   const auto answering = std::ranges::count_if(last_->members, &MemberStatus::reachable);
   text += leader_in_words(*last_) + "; " + std::to_string(answering) + " of " +
-          std::to_string(last_->members.size()) + " members answer; " + std::to_string(last_->next_offset) +
-          " messages";
+          std::to_string(last_->members.size()) + " members answer";
+  if (topics_) text += "; " + std::to_string(topics_->kept) + " messages";
   if (rate()) text += ", " + in_words(rate());
   return text + "\n";
 }

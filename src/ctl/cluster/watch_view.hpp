@@ -17,7 +17,7 @@ namespace bellwether::ctl {
 
 class WatchView {
  public:
-  void see(StatusAnswer status, std::uint64_t now_ms);
+  void see(StatusAnswer status, std::optional<TopicTotals> topics, std::uint64_t now_ms);
   void miss(std::string why) { missed_ = std::move(why); }  // nobody answered this time
 
   const std::optional<StatusAnswer>& last() const { return last_; }
@@ -34,6 +34,7 @@ class WatchView {
   std::optional<double> rate() const;  // messages a second, over the last look; none: only one look was had
 
   std::optional<StatusAnswer> last_;
+  std::optional<TopicTotals> topics_;
   std::uint64_t last_ms_ = 0;
   std::string missed_;
   std::string leader_;  // who leads, in words

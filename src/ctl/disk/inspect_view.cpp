@@ -68,7 +68,7 @@ std::string range(std::uint64_t first, std::uint64_t end) {
 }
 
 std::string segment_lines(const storage::Inspection& found) {
-  std::string text = "  segment  entries               messages              bytes used    what\n";
+  std::string text = "  segment  entries               topic \"messages\"      bytes used    what\n";
   for (const SegmentView& view : views_of(found)) {
     std::array<char, 160> line{};
     std::snprintf(line.data(), line.size(), "  %-7llu  %-20s  %-20s  %-12llu  %s\n",
@@ -89,14 +89,21 @@ std::string archive_lines(const storage::Manifest& archive) {
   return text;
 }
 
-std::string state_lines(const storage::LogReading& reading, Offset first_offset) {
+std::vector<storage::TopicCount> committed_messages(const storage::Inspection& found) {
+  const replication::StableState& state = found.reading->state;
+  return storage::count_kept_messages(state.decided_state().logs(), found.archive, state.base());
+}
+
+std::string state_lines(const storage::Inspection& found) {
+  const storage::LogReading& reading = *found.reading;
   const replication::StableState& state = reading.state;
   std::string text = "promised: " + text_of(state.promised()) + "\n";
   if (state.is_removed()) text += "removed: this node is no longer a member\n";
   text += "committed: entry " + std::to_string(state.decided()) + " of " + std::to_string(state.last()) +
           ", as far as this node has noted\n";
   const storage::BaseMark base = reading.map->base();
-  text += "first message kept: " + std::to_string(first_offset) +
+  text += "kept: " + storage::summarize(committed_messages(found)) + "\n";
+  text += "in the topic \"messages\", first message kept: " + std::to_string(found.first_offset()) +
           (base.index > 0
                ? "; entries up to " + std::to_string(base.index) + " are dropped, a snapshot replaces them\n"
                : ", nothing was dropped\n");
@@ -164,7 +171,8 @@ ordered_json recovery_json(const Result<backup::RebuildPlan>& plan) {
   return json;
 }
 
-void add_state(ordered_json& json, const storage::LogReading& reading, Offset first_offset) {
+void add_state(ordered_json& json, const storage::Inspection& found) {
+  const storage::LogReading& reading = *found.reading;
   const replication::StableState& state = reading.state;
   json["promised"] = json_of(state.promised());
   json["removed"] = state.is_removed();
@@ -177,8 +185,10 @@ void add_state(ordered_json& json, const storage::LogReading& reading, Offset fi
   json["last"] = state.last();
   json["base"] = reading.map->base().index;
   json["cluster"] = state.decided_state().cluster();
-  json["first_offset"] = first_offset;
+  json["first_offset"] = found.first_offset();
   json["next_offset"] = state.decided_state().next_offset();
+  for (const auto& [name, messages] : committed_messages(found))
+    json["topics"].push_back({{"name", name}, {"messages", messages}});
   for (const auto& run : state.ballots().runs()) {
     json["ballots"].push_back({{"first_entry", run.first}, {"ballot", json_of(run.ballot)}});
   }
@@ -205,7 +215,7 @@ std::string show_inspection(const storage::Inspection& found) {
             (problem.empty() ? std::to_string(entries) + " entries" : problem) + "\n";
   }
   if (found.archive) text += archive_lines(*found.archive);
-  if (found.reading) text += state_lines(*found.reading, found.first_offset());
+  if (found.reading) text += state_lines(found);
   return text;
 }
 
@@ -223,7 +233,7 @@ std::string json_of_inspection(const storage::Inspection& found, const storage::
     json["repairs"].push_back({{"segment", segment}, {"entries", entries}, {"good", problem.empty()}});
   }
   if (found.archive) json["archive"] = archive_json(*found.archive);
-  if (found.reading) add_state(json, *found.reading, found.first_offset());
+  if (found.reading) add_state(json, found);
   if (!found.problem.empty()) json["problem"] = found.problem;
   if (verified != nullptr) {
     json["problems"] = verified->problems;

@@ -27,12 +27,10 @@ std::string member_line(NodeId id, const state::Member& member, NodeId self) {
 }
 
 std::string messages_line(const Survivor& survivor) {
-  if (survivor.first_offset == survivor.next_offset) return "messages: none\n";
-  std::string text = "messages: " + std::to_string(survivor.first_offset) + " to " +
-                     std::to_string(survivor.next_offset - 1);
-  if (survivor.decided_offset < survivor.next_offset) {
-    text += "; of those from " + std::to_string(survivor.decided_offset) +
-            " on it does not know whether they were acknowledged: they stay";
+  std::string text = "it has " + storage::summarize(survivor.kept);
+  if (survivor.undecided_messages > 0) {
+    text += "; it does not know whether the last " + std::to_string(survivor.undecided_messages) +
+            " were acknowledged: they stay";
   }
   return text + "\n";
 }

@@ -13,6 +13,7 @@
 #include "storage/files/folder.hpp"
 #include "storage/page_cache.hpp"
 #include "storage/recovery/forced_reset.hpp"
+#include "storage/recovery/inspection.hpp"
 
 namespace bellwether::node {
 namespace {
@@ -208,19 +209,11 @@ void OwnData::note_removal(const replication::StableState& log) {
 }
 
 void OwnData::say_what_was_found(const storage::LogStore::Opened& opened) const {
-  const auto archive = opened.store->archive();
-  const state::Topics& topics = opened.state.decided_state().logs();
-  const Offset dropped =
-      archive ? storage::offset_in(archive->cut.dropped, messages_part) : opened.store->base().next_offset;
-  const Offset first = std::max(dropped, topics.messages().first);
-  const auto next = opened.state.next_offset();
-  std::string text =
-      "found " + std::to_string(opened.state.last() - opened.report.base) + " entries in " +
-      directory_->log_path().string() + " (" + std::to_string(opened.report.bytes) + " bytes), " +
-      (next <= first ? std::string("no message")
-                     : "messages " + std::to_string(first) + " to " + std::to_string(next - 1));
-  if (topics.all().size() > 1)
-    text += " in the topic \"messages\"; loaded " + std::to_string(topics.all().size()) + " topics";
+  const auto kept = storage::count_kept_messages(opened.state.decided_state().logs(), opened.store->archive(),
+                                                 opened.state.base());
+  std::string text = "found " + std::to_string(opened.state.last() - opened.report.base) + " entries in " +
+                     directory_->log_path().string() + " (" + std::to_string(opened.report.bytes) +
+                     " bytes); known to be committed: " + storage::summarize(kept);
   if (opened.report.checkpoint > 0) {
     text += "; read from the checkpoint of entry " + std::to_string(opened.report.checkpoint) + " on";
   }

@@ -114,9 +114,8 @@ Result<Survivor> examine_survivor(const DataDirectory& directory, const std::str
   survivor.members = tail.members();
   survivor.end = end_of(log);
   survivor.decided = log.decided();
-  survivor.first_offset = found.first_offset();
-  survivor.decided_offset = log.decided_state().next_offset();
-  survivor.next_offset = tail.next_offset();
+  survivor.kept = count_kept_messages(tail.logs(), found.archive, log.base());
+  survivor.undecided_messages = tail.logs().total() - log.decided_state().logs().total();
   survivor.reached_ms = replication::time_reached_by_counters(tail, log.decided_state().store().revision());
   survivor.damage = found.problem;
   survivor.topics = tail.logs();

@@ -14,6 +14,7 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "base/result.hpp"
 #include "protocol/entry.hpp"
@@ -21,6 +22,7 @@
 #include "replication/stable_state.hpp"
 #include "state/members.hpp"
 #include "storage/directory/data_directory.hpp"
+#include "storage/recovery/inspection.hpp"
 
 namespace bellwether::storage {
 
@@ -32,9 +34,9 @@ struct Survivor {
   state::Members members;   // before it; after it if it is there
   replication::LogEnd end;  // of the log
   Index decided = 0;
-  Offset first_offset = 0;    // the messages that are kept: [first_offset, next_offset)
-  Offset decided_offset = 0;  // those from there on may be decided or not: they stay
-  Offset next_offset = 0;
+  std::vector<TopicCount> kept;
+  // This many of the kept messages may be decided or not. They stay.
+  std::uint64_t undecided_messages = 0;
   std::string damage;  // what a start would go on after, and say
   // The new epoch has to be later than this time (state/epochs.hpp).
   std::uint64_t reached_ms = 0;

@@ -1,9 +1,11 @@
 #include "storage/recovery/inspection.hpp"
 
 #include <algorithm>
+#include <functional>
 #include <future>
 #include <utility>
 
+#include "base/printable.hpp"
 #include "storage/archive/archive.hpp"
 #include "storage/checkpoint/checkpoint_file.hpp"
 #include "storage/files/file_window.hpp"
@@ -148,6 +150,41 @@ Offset Inspection::first_offset() const {
   const Offset cut =
       archive ? offset_in(archive->cut.dropped, messages_part) : reading->map->base().next_offset;
   return std::clamp(cut, messages.first, messages.next);
+}
+
+std::vector<TopicCount> count_kept_messages(const state::Topics& topics, const ManifestPtr& archive,
+                                            const replication::SnapshotPtr& base) {
+  state::NextOffsets dropped;
+  if (archive) {
+    dropped = archive->cut.dropped;
+  } else if (base) {
+    dropped = base->next_offsets();
+    raise_offsets(dropped, {{messages_part, base->next_offset()}});
+  }
+  std::vector<TopicCount> counts;
+  for (const auto& [name, topic] : topics.all()) {
+    std::uint64_t messages = 0;
+    for (const PartitionId id : topic.partitions) {
+      const state::Partition& partition = *topics.find(id);
+      const Offset first =
+          partition.first_kept([&dropped](PartitionId stored) { return offset_in(dropped, stored); });
+      messages += partition.gaps.count(first, partition.next);
+    }
+    counts.push_back({name, messages});
+  }
+  return counts;
+}
+
+std::string summarize(std::vector<TopicCount> topics) {
+  constexpr std::size_t named_max = 3;
+  std::uint64_t total = 0;
+  for (const TopicCount& topic : topics) total += topic.messages;
+  std::ranges::stable_sort(topics, std::greater(), &TopicCount::messages);
+  std::string text = std::to_string(total) + (total == 1 ? " message in " : " messages in ") +
+                     std::to_string(topics.size()) + (topics.size() == 1 ? " topic (" : " topics (");
+  for (std::size_t at = 0; at < std::min(topics.size(), named_max); ++at)
+    text += (at == 0 ? "" : ", ") + printable(topics[at].name) + ": " + std::to_string(topics[at].messages);
+  return text + (topics.size() > named_max ? ", ...)" : ")");
 }
 
 Inspection inspect_log(Folder& folder) {

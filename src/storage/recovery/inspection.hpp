@@ -52,6 +52,18 @@ struct Inspection {
 
 Inspection inspect_log(Folder& folder);
 
+struct TopicCount {
+  std::string name;
+  // Transactions' markers and the messages that compaction has removed count, too.
+  std::uint64_t messages = 0;
+};
+
+// Counts what a log keeps of each of `topics`. `archive` and `base` are the log's, and may be null.
+std::vector<TopicCount> count_kept_messages(const state::Topics& topics, const ManifestPtr& archive,
+                                            const replication::SnapshotPtr& base);
+// Returns a text such as "101 messages in 2 topics (orders: 100, messages: 1)", which names the largest topics.
+std::string summarize(std::vector<TopicCount> topics);
+
 // Reads every record of every segment, every index, repair, checkpoint and packed file. `progress` gets each
 // segment that is done.
 Verification verify_log(Folder& folder, const Inspection& inspection,

@@ -74,6 +74,26 @@ class Recovering(ClusterTest):
             self.assertIn(word, node.said()[said:])
 
 
+class Summaries(Recovering):
+    def test_cover_all_topics(self):
+        _, survivor = self.start_with_messages(2)
+        self.cluster.ctl("append", "--topic", "orders", stdin=b"a\nb\n")
+        summary = f"{len(MESSAGES) + 2} messages in 2 topics (messages: {len(MESSAGES)}, orders: 2)"
+        until(lambda: summary in self.cluster.ctl("status", at=survivor).stdout.decode(), "the survivor has them")
+        with processes.subprocess.Popen([self.cluster.program("bellwetherctl"), "watch", "--clusterip",
+                                         survivor.address], stdout=processes.subprocess.PIPE) as watch:
+            line = watch.stdout.readline()
+            watch.kill()
+        self.assertIn(f"; {len(MESSAGES) + 2} messages".encode(), line)
+        survivor.process.terminate()
+        survivor.wait_for_exit()
+        self.refused(survivor, words=[summary])
+        self.assertIn(summary.encode(), processes.subprocess.check_output(
+            [self.cluster.program("bellwetherctl"), "inspect", survivor.data], timeout=60))
+        survivor.start()
+        until(lambda: summary in survivor.said(), "its start names them")
+
+
 class TwoNodes(Recovering):
     def setUp(self):
         super().setUp()
@@ -84,7 +104,7 @@ class TwoNodes(Recovering):
 
     def refuses_without_consent_and_where_the_log_is_damaged(self):
         word = ("--confirm", self.old[:8])
-        self.refused(self.survivor, words=["--accept-loss", "What may be missing", f"messages: 0 to {len(MESSAGES) - 1}"])
+        self.refused(self.survivor, words=["--accept-loss", "What may be missing", f"it has {len(MESSAGES)} messages"])
         self.refused(self.survivor, *word, words=["--accept-loss"])
         self.refused(self.survivor, "--accept-loss", words=["--confirm " + self.old[:8]])
         self.refused(self.survivor, "--accept-loss", "--confirm", "yes", words=["nothing was changed"])
@@ -101,7 +121,7 @@ class TwoNodes(Recovering):
         self.survivor.kill()
         self.refuses_without_consent_and_where_the_log_is_damaged()
         said = self.recovered(self.survivor, self.old)
-        self.assertIn(f"messages: 0 to {len(MESSAGES) - 1}\n", said)
+        self.assertIn(f"(messages: {len(MESSAGES)})\n", said)
         self.assertIn(f"node 1  {self.dead.address}  votes", said)
         self.survivor.start(*FLAGS)
         new = self.leads_alone(self.survivor, [self.old])
@@ -221,7 +241,7 @@ class Damaged(Recovering):
         data[data.find(later[3]) + 20] ^= 1
         segment.write_bytes(data)
         said = self.recovered(survivor, old)
-        self.assertIn(f"messages: 0 to {len(MESSAGES) + 2}\n", said)
+        self.assertIn(f"(messages: {len(MESSAGES) + 3})\n", said)
         self.assertIn("what it took is lost as well", said)
         survivor.start(*FLAGS)
         self.leads_alone(survivor, [old])
