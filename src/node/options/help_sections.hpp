@@ -29,7 +29,8 @@ inline std::vector<settings::HelpSection> help_sections() {
        {"--priority", "--heartbeat", "--learner", "--rejoin", "--evict-after", "--no-pacing",
         "--leave-on-terminate"}},
       {"Diagnostics",
-       {"--quiet", "--log-level", "--log-format", "--log-file", "--traces", "--traces-headers"}}};
+       {"--quiet", "--print-messages", "--log-level", "--log-format", "--log-file", "--traces",
+        "--traces-headers"}}};
 }
 
 }  // namespace bellwether::node

@@ -51,6 +51,7 @@ struct Raw {
   std::optional<milliseconds> join_timeout;
   std::optional<milliseconds> rebalance_delay;
   milliseconds evict_after{};
+  bool prints_messages = false;
 };
 
 struct UsageError {
@@ -364,6 +365,9 @@ void define_diagnostics(std::vector<settings::Flag>& flags, Raw& raw) {
   flags.push_back({.names = "--quiet",
                    .help = "do not print messages to stdout",
                    .reader = settings::into_switch(raw.options.quiet)});
+  flags.push_back({.names = "--print-messages",
+                   .help = "print messages to stdout even with --secret or --dev",
+                   .reader = settings::into_switch(raw.prints_messages)});
   flags.push_back(
       {.names = "--log-level",
        .value = "LEVEL",
@@ -429,7 +433,6 @@ void derive_dev(Raw& raw) {
   auto& options = raw.options;
   options.initial_rebalance_delay =
       raw.rebalance_delay.value_or(options.is_dev ? milliseconds(0) : options.initial_rebalance_delay);
-  options.quiet = options.quiet || options.is_dev;
   if (raw.port != 0) return;
   if (!options.is_dev)
     throw UsageError{"--myport 0 requires --dev, because a member has to keep its address"};
@@ -566,6 +569,7 @@ Options derive(Raw raw, const settings::Environment& environment) {
         "the cluster's keys may be written to swap space, because this process may not lock 1 MiB of memory "
         "for them. Raise its limit: ulimit -l 2048, or LimitMEMLOCK=2M for a service");
   }
+  options.quiet = options.quiet || ((options.is_dev || options.keyring) && !raw.prints_messages);
   options.log_json = raw.log_format == "json";
   if (const auto applied = raw.data.apply(environment, options); !applied)
     throw UsageError{applied.error().what};

@@ -10,6 +10,8 @@
 #include <fstream>
 #include <string>
 
+#include "access/secret.hpp"
+
 namespace bellwether::node::options_test {
 namespace {
 
@@ -49,6 +51,16 @@ TEST_F(OptionsTest, SyslogByUdpIsOffUntilAFlagAVariableOrAFileTurnsItOn) {
   EXPECT_TRUE(good({"--config", file_with("syslog-udp = true\n")}).syslog_udp);
   variables_ = {{"BELLWETHER_SYSLOG_UDP", "true"}};
   EXPECT_TRUE(good({}).syslog_udp);
+}
+
+// Whoever reads a node's output needs no token, and a purge does not reach it.
+TEST_F(OptionsTest, ANodeWithASecretPrintsMessagesOnlyIfAskedTo) {
+  const std::string secret = file_with(access::line_of(access::new_secret()));
+  EXPECT_FALSE(good({}).quiet);
+  EXPECT_TRUE(good({"--secret", secret}).quiet);
+  EXPECT_TRUE(good({"--secret", secret, "--allow-open"}).quiet);
+  EXPECT_FALSE(good({"--secret", secret, "--print-messages"}).quiet);
+  EXPECT_TRUE(good({"--secret", secret, "--print-messages", "--quiet"}).quiet);
 }
 
 TEST_F(OptionsTest, TheDevVariableConfiguresAContainer) {
