@@ -25,10 +25,13 @@ void FileServices::load_at_start(const std::string& directory, Done done) {
   load(directory, [this, directory, done = std::move(done)](const Result<void>& loaded) {
     if (loaded || loaded.error().code != std::errc::invalid_argument || !has_top_level_checks_)
       return done(loaded);
-    read(directory, TopLevelChecks::ignored,
+    read(directory, TopLevelChecks::deferred,
          [this, why = loaded.error().what, done](const Result<void>& rest) {
            if (rest) {
-             flaw_ = "no top-level check runs, because with them " + why;
+             flaw_ =
+                 "the host runs none of its own checks from files, and announces no service that lacks one "
+                 "of its checks, because " +
+                 why;
              node::log::error(flaw_);
            }
            done(rest);
@@ -56,7 +59,7 @@ void FileServices::define(ServiceFiles files, Done done) {
   catalog::Registry::CheckIds both = former;
   for (const auto& [id, checks] : present) both[id].insert(both[id].end(), checks.begin(), checks.end());
   note_services(std::move(both));
-  std::vector<catalog::Registry::Definition> standing;
+  std::vector<catalog::Registry::Definition> standing = std::move(files.deferred_checks);
   std::ranges::copy_if(files.services, std::back_inserter(standing), [](const auto& definition) {
     return definition.service.name.empty() && !definition.service.id.empty();
   });

@@ -26,7 +26,7 @@ class FileServices {
   // Makes the store equal to the files of the directory, which may be empty for none. One call is in flight
   // at a time.
   void load(const std::string& directory, Done done);
-  // Does the same, but leaves the top-level checks out if only they keep the services from being registered.
+  // Does the same, but defers the top-level checks if only they keep the services from being registered.
   void load_at_start(const std::string& directory, Done done);
   // Returns the first mistake that the last successful load has tolerated, or an empty string.
   const std::string& flaw() const { return flaw_; }
@@ -41,7 +41,7 @@ class FileServices {
   LocalStore& store_;
   Announcer& announcer_;
   catalog::Registry registry_;
-  // The files give these checks to services that programs register.
+  // These checks are deferred, or belong to services that programs register.
   std::vector<catalog::Registry::Definition> standing_checks_;
   Subscription watch_;
   std::string flaw_;

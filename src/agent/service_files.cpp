@@ -13,6 +13,7 @@
 #include "api/consul/registration.hpp"
 #include "base/json_bounds.hpp"
 #include "base/printable.hpp"
+#include "base/wall_clock.hpp"
 #include "settings/credentials.hpp"
 #include "settings/plain_text.hpp"
 
@@ -129,6 +130,19 @@ nlohmann::json list_of(const nlohmann::json& value) {
 // The checks of a file may reach what those of a program on this host may.
 constexpr const char* client_of_files = "127.0.0.1";
 
+// Returns a critical check that takes the place of one that cannot run. Nothing changes the status of an
+// external check.
+catalog::Registry::NewCheck stand_in_for(const std::string& id, const std::string& why) {
+  constexpr std::size_t id_bytes_max = 256;
+  catalog::Check check;
+  check.id = id.empty() || id.size() > id_bytes_max ? "unnamed" : printable(id);
+  check.name = check.id;
+  check.kind = catalog::Check::Kind::external;
+  return {std::move(check),
+          catalog::Finding{catalog::Health::critical, why.substr(0, catalog::Finding::output_bytes_max),
+                           wall_clock_ms()}};
+}
+
 class FileReader {
  public:
   explicit FileReader(TopLevelChecks top_level) : top_level_(top_level) {}
@@ -182,7 +196,7 @@ class FileReader {
   }
 
   void add_top_level_check(const std::string& path, nlohmann::json check) {
-    if (top_level_ == TopLevelChecks::ignored || check.empty()) return;
+    if (check.empty()) return;
     if (!check.is_object()) return note_flaw(path, "a check does not run, because it is not a JSON object");
     std::string id = consul::text_of(check, "id");
     if (id.empty()) id = consul::text_of(check, "checkid");
@@ -197,15 +211,28 @@ class FileReader {
     if (const std::string unknown = unknown_field_in(check, check_fields); !unknown.empty())
       note_flaw(where, "there is no field " + unknown);
     auto read = consul::read_check(check.dump());
-    if (const auto* refusal = std::get_if<http::Response>(&read))
-      return note_flaw(where, "it does not run, so services are offered without it: " + reason_in(*refusal));
-    top_level_checks_.emplace_back(where, std::get<consul::CheckRegistration>(std::move(read)));
+    if (auto* usable = std::get_if<consul::CheckRegistration>(&read)) {
+      top_level_checks_.emplace_back(where, std::move(*usable));
+      return;
+    }
+    const std::string why = reason_in(std::get<http::Response>(read));
+    const std::string service_id = consul::text_of(check, "serviceid");
+    // A critical check of the host would fail all of its services.
+    if (service_id.empty())
+      return note_flaw(where, "it does not run, so services are offered without it: " + why);
+    note_flaw(where,
+              "it cannot run, so the service " + settings::in_quotes(service_id) + " is critical: " + why);
+    top_level_checks_.emplace_back(
+        where,
+        consul::CheckRegistration{
+            service_id, stand_in_for(id.empty() ? name : id, "The agent cannot run this check: " + why)});
   }
 
   // As in Consul, a later check replaces one with the same id. But it takes none from another service, which
   // would then be offered unchecked.
   void attach(const std::string& where, consul::CheckRegistration registration) {
     auto& [service_id, added] = registration;
+    if (service_id.empty() && top_level_ == TopLevelChecks::deferred) return;
     catalog::Registry::Definition& owner = by_id_[service_id].second;
     owner.service.id = service_id;
     if (owner.service.name.empty() && !service_id.empty())
@@ -221,11 +248,20 @@ class FileReader {
     }
     // The host has the check serfHealth, too.
     const std::size_t checks_max = catalog::Registry::checks_max - (service_id.empty() ? 1 : 0);
-    if (owner.checks.size() >= checks_max)
-      return note_flaw(where, "it does not run, because its service or host has " +
-                                  std::to_string(checks_max) + " checks already");
+    const bool is_full = owner.checks.size() >= checks_max;
+    if (is_full)
+      note_flaw(where, std::string(service_id.empty() ? "it does not run, because the host"
+                                                      : "its service is not announced, because that") +
+                           " has " + std::to_string(checks_max) + " checks already");
+    if (is_full && service_id.empty()) return;
     file_of_check_.emplace(added.check.id, where);
-    owner.checks.push_back(std::move(added));
+    if (is_full || top_level_ == TopLevelChecks::deferred) {
+      catalog::Registry::Definition& deferred = files_.deferred_checks.emplace_back();
+      deferred.service.id = service_id;
+      deferred.checks.push_back(std::move(added));
+    } else {
+      owner.checks.push_back(std::move(added));
+    }
     files_.has_top_level_checks = true;
   }
 

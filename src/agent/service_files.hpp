@@ -21,6 +21,8 @@ constexpr std::size_t service_file_bytes_max = 4UL * 1024 * 1024;
 struct ServiceFiles {
   // A definition without a name has the checks of the host, or those of a service that no file defines.
   std::vector<catalog::Registry::Definition> services;
+  // Each of these checks is added by itself afterwards, and its service is not announced without it.
+  std::vector<catalog::Registry::Definition> deferred_checks;
   std::vector<std::string> warnings;
   // These mistakes concern top-level checks. They fail --validate, but not a start, because earlier releases
   // ignored those checks.
@@ -34,7 +36,8 @@ struct ServiceFiles {
   std::vector<catalog::Instance> instances() const;
 };
 
-enum class TopLevelChecks : bool { ignored, read };
+// With `deferred`, the host's checks are left out, and those of services go to `deferred_checks`.
+enum class TopLevelChecks : bool { deferred, read };
 
 // Reads the files in the order of their names. As in Consul, a later service replaces one with the same id.
 Result<ServiceFiles> read_service_files(const std::filesystem::path& directory,

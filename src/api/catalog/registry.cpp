@@ -43,7 +43,8 @@ tl::expected<void, ErrorAnswer> put_checks(Instance& instance, const Instance& f
                      "give each check a CheckID of its own");
     CheckState state;
     const auto at = former.place_of_check(check.id);
-    if (at && former.service.checks[*at].kind == check.kind) {
+    // The status of an external check is a part of its definition.
+    if (at && former.service.checks[*at].kind == check.kind && check.kind != Check::Kind::external) {
       state = former.states[*at];
     } else if (finding) {
       state.finding = *finding;

@@ -131,9 +131,25 @@ class AgentFiles(SharedAgentTest):
     def test_a_top_level_check_that_conflicts_with_a_programs_does_not_stop_the_start(self) -> None:
         register(self.agent.start().wait_until_ready(), "web", Check={"CheckID": "alive", "TTL": "1h"})
         self.agent.stop()
-        self.write("a.json", service={"name": "db"}, check={"id": "alive", "service_id": "db", "ttl": "1h"})
-        self.assertEqual(["db", "web"], local_services(self.agent.start().wait_until_ready()))
-        until(lambda: "no top-level check runs" in self.agent.said(), "the log says so")
+        self.write("a.json", services=[{"name": "db"}, {"name": "mail"}], checks=[
+            {"id": "alive", "service_id": "db", "ttl": "1h"}, {"id": "smtp", "service_id": "mail", "ttl": "1h"}])
+        self.assertEqual(["db", "mail", "web"], local_services(self.agent.start().wait_until_ready()))
+        until(lambda: "the service db is not announced" in self.agent.said(), "the log says so")
+        until(lambda: services_in_catalog(self.member, self.agent) == ["mail", "web"], "only db is withheld")
+        self.assertEqual({"alive": "critical", "smtp": "critical"}, local_statuses(self.agent))
+
+    def test_a_check_that_cannot_run_fails_its_service_but_not_the_host(self) -> None:
+        script = {"args": ["true"], "interval": "1s", "status": "passing"}
+        self.write("a.json", services=[{"name": "store"}, {"name": "front"}], check={"id": "disk", **script})
+        self.write("b.json", check={"id": "script", "service_id": "store", **script})
+        self.agent.start().wait_until_ready()
+        until(lambda: passing_hosts(self.member, "front"), "the other service passes")
+        [check] = get(self.member, "/v1/health/checks/store")
+        self.assertEqual("critical", check["Status"])
+        self.assertIn("Args are not supported", check["Output"])
+        (self.folder / "b.json").unlink()
+        self.reload()
+        until(lambda: passing_hosts(self.member, "store"), "the service passes without that file")
 
     def test_validate_reports_what_a_start_would_tolerate_and_writes_nothing(self) -> None:
         self.write("a.json", service={"name": "db"})

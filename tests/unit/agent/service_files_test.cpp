@@ -102,5 +102,18 @@ TEST_F(ServiceFilesTest, AMistakeInATopLevelCheckIsNoErrorAndTakesNoCheckFromASe
   }
 }
 
+TEST_F(ServiceFilesTest, NoCheckOfAServiceIsDropped) {
+  std::string checks = R"({"service_id":"a","tcp":"localhost:1"})";
+  for (int i = 0; i < 16; ++i)
+    checks += R"(,{"service_id":"a","ttl":"5s","id":")" + std::to_string(i) + "\"}";
+  write("a.json", R"({"service":{"name":"a"},"checks":[)" + checks + "]}");
+  const ServiceFiles files = read_service_files(directory).value();
+  const catalog::Finding unusable = files.services.at(0).checks.at(0).finding.value_or(catalog::Finding());
+  EXPECT_EQ(unusable.health, catalog::Health::critical);
+  EXPECT_THAT(unusable.output, HasSubstr("Interval"));
+  EXPECT_EQ(files.deferred_checks.at(0).checks.at(0).check.id, "15");
+  EXPECT_EQ(read_service_files(directory, TopLevelChecks::deferred).value().deferred_checks.size(), 17U);
+}
+
 }  // namespace
 }  // namespace bellwether::agent::service_files_test
