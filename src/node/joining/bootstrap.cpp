@@ -5,6 +5,7 @@
 
 #include "base/random_name.hpp"
 #include "base/wall_clock.hpp"
+#include "node/joining/contact.hpp"
 #include "node/joining/founding_note.hpp"
 #include "storage/write_once.hpp"
 
@@ -28,7 +29,7 @@ std::vector<replication::Record> first_records(const storage::Identity& identity
 
 Result<storage::Identity> found_cluster(storage::DataDirectory& directory, const Options& options) {
   storage::Identity identity;
-  identity.cluster = random_name();
+  identity.cluster = options.is_dev ? temporary_cluster_id() : random_name();
   identity.key = random_name();
   identity.token = random_name();
   identity.id = first_member;

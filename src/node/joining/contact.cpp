@@ -2,11 +2,26 @@
 
 #include <algorithm>
 #include <set>
+#include <string_view>
 
 #include "base/join.hpp"
 #include "base/printable.hpp"
+#include "base/random_name.hpp"
 
 namespace bellwether::node {
+namespace {
+
+constexpr std::string_view temporary_id_suffix = "000000000de7";
+
+}  // namespace
+
+std::string temporary_cluster_id() {
+  std::string id = random_name();
+  id.resize(id.size() - temporary_id_suffix.size());
+  return id.append(temporary_id_suffix);
+}
+
+bool is_temporary(const std::string& cluster) { return cluster.ends_with(temporary_id_suffix); }
 
 Relation relation_of(const std::string& cluster, const std::vector<std::string>& former,
                      const std::string& other, const std::vector<std::string>& others_former) {

@@ -10,6 +10,12 @@
 
 namespace bellwether::node {
 
+// Returns the id for the cluster of a node with --dev. The id itself has the mark, because each status and each hello
+// carries it. It is still 32 hexadecimal digits, of which the first 20 are random.
+std::string temporary_cluster_id();
+// A temporary cluster admits nobody and cannot return, so it is no rival of any other (F10).
+bool is_temporary(const std::string& cluster);
+
 // The names say what the other cluster is to this one.
 enum class Relation { same, former, successor, unrelated };
 

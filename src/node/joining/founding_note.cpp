@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <fstream>
 
+#include "node/joining/contact.hpp"
 #include "storage/files/posix_folder.hpp"
 
 namespace bellwether::node {
@@ -37,7 +38,7 @@ Result<void> store_claim(const std::filesystem::path& directory, const FoundingN
 
 bool may_claim(const StatusAnswer& status) {
   const auto self = std::ranges::find(status.members, status.id, &MemberStatus::id);
-  return self != status.members.end() && self->vote;
+  return self != status.members.end() && self->vote && !is_temporary(status.cluster);
 }
 
 bool has_member_at(const StatusAnswer& status, const std::string& address) {

@@ -36,8 +36,8 @@ Result<void> write_founding_note(const std::filesystem::path& directory, const F
 Result<void> store_claim(const std::filesystem::path& directory, const FoundingNote& note,
                          const std::string& address, const Successor& claimant);
 
-// Returns true if the status comes from a voter. A newcomer passes through the cluster's former members while it copies the
-// log, and dials their addresses. After a restore, those may belong to the running original.
+// Returns true if the status comes from a voter of a lasting cluster. A newcomer passes through the cluster's former members while it
+// copies the log, and dials their addresses. After a restore, those may belong to the running original.
 bool may_claim(const StatusAnswer& status);
 bool has_member_at(const StatusAnswer& status, const std::string& address);
 

@@ -18,6 +18,7 @@ bool is_of_used_cluster(const Inquiry::Finding& member) {
 // A backup on one node of a running cluster would give old data to clients (F8). The survivor of a recovery is exempt,
 // because it may start after nodes with --rejoin have resumed the old cluster.
 bool is_foreign_to(const StartingMember& member, const StatusAnswer& other) {
+  if (is_temporary(other.cluster)) return false;
   const Relation relation = relation_of(member.cluster, member.former, other.cluster, other.former);
   return relation == Relation::unrelated ||
          (relation == Relation::former && member.is_freshly_restored && other.leader);
@@ -53,6 +54,18 @@ Surroundings observe(const StartingMember& member, const std::vector<Inquiry::Fi
         return std::ranges::count(member.verdicts.served_with, address) > 0;
       });
   return around;
+}
+
+std::optional<Successor> claimant_of(const Founder& founder, const std::vector<Inquiry::Finding>& unrelated,
+                                     std::uint64_t now_ms) {
+  if (founder.note.claimed_address == founder.address) return founder.note.claimant;
+  if (founder.allows_open) return std::nullopt;
+  const auto other = std::ranges::find_if(unrelated, [&](const Inquiry::Finding& finding) {
+    return may_claim(finding.status) && has_member_at(finding.status, founder.address) &&
+           must_give_way(founder.note, founder.members, finding.status, now_ms);
+  });
+  if (other == unrelated.end()) return std::nullopt;
+  return Successor{other->status.cluster, {other->status.id, other->address}};
 }
 
 Successor cause_of_refusal(const std::vector<Successor>& successors,

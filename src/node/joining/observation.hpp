@@ -3,9 +3,12 @@
 // Threads: any; no state.
 #pragma once
 
+#include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
+#include "node/joining/founding_note.hpp"
 #include "node/joining/inquiry.hpp"
 #include "node/joining/recovered_elsewhere.hpp"
 #include "node/joining/start_table.hpp"
@@ -33,6 +36,18 @@ struct Surroundings {
 };
 
 Surroundings observe(const StartingMember& member, const std::vector<Inquiry::Finding>& findings);
+
+struct Founder {
+  FoundingNote note;
+  state::Members members;
+  std::string address;
+  // With --allow-open, a node without the secret may respond, so only a stored claim counts.
+  bool allows_open = false;
+};
+
+// Returns the cluster whose claim to the founder's address is stored, or shows in one of the responses (F5).
+std::optional<Successor> claimant_of(const Founder& founder, const std::vector<Inquiry::Finding>& unrelated,
+                                     std::uint64_t now_ms);
 
 // Returns the cluster that a refusal is stored against, or an empty value if there is none.
 Successor cause_of_refusal(const std::vector<Successor>& successors,

@@ -73,6 +73,7 @@ void OtherClusters::meet(const std::vector<Inquiry::Finding>& findings) {
 
 void OtherClusters::meet(const Contact& other, Encounter encounter) {
   if (!is_short_word(other.cluster) || !is_short_word(other.address)) return;
+  if (is_temporary(own_.cluster) || is_temporary(other.cluster)) return;
   const std::vector<std::string>& former = events_.state().former();
   const Relation relation = relation_of(own_.cluster, former, other.cluster, other.former);
   if (relation == Relation::same) return contacts_.on_member_at(other.address);

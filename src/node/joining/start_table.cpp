@@ -79,9 +79,11 @@ Decision decide_for_member(Directory directory, const Flags& flags, const Observ
 
 Decision decide(Directory directory, const Flags& flags, const Observation& seen) {
   if (directory == Directory::empty) return decide_when_empty(flags, seen);
-  if (directory == Directory::with_fellows || is_lone(directory))
-    return decide_for_member(directory, flags, seen);
-  return decide_for_former_member(directory, flags, seen);
+  if (directory != Directory::with_fellows && !is_lone(directory))
+    return decide_for_former_member(directory, flags, seen);
+  Decision decision = decide_for_member(directory, flags, seen);
+  decision.stores_claim = seen.is_claimed;
+  return decision;
 }
 
 std::vector<Step> steps_of(Advice advice) {

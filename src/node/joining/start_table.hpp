@@ -38,8 +38,9 @@ enum class Count { none, one, several };
 
 struct Observation {
   Search search = Search::not_begun;
-  // A cluster is foreign unless it is the node's own, or one of the two was recovered from the other. For a node that does not
-  // know its cluster, each one is foreign. So is a former cluster with a leader for a restored node that has never served.
+  // A cluster is foreign unless it is the node's own, is temporary, or one of the two was recovered from the other. For a node that
+  // does not know its cluster, each one is foreign. So is a former cluster with a leader for a restored node that has never
+  // served.
   Count foreign_at_clusterip = Count::none;
   // Another lone node at --clusterip is going through this table at the same moment.
   bool is_other_deciding = false;
@@ -102,6 +103,8 @@ struct Decision {
   Verdict verdict = Verdict::none;
   // Before it exits, the node greets the other clusters that have responded, so that they report it.
   bool greets = false;
+  // Before it acts, the node stores the claim to its address, so that later starts know of it while the claimant is silent.
+  bool stores_claim = false;
 
   friend bool operator==(const Decision&, const Decision&) = default;
 };

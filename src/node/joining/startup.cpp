@@ -84,6 +84,7 @@ void Startup::act() {
   using start_table::Action;
   events_.on_step();
   const start_table::Decision decision = decide(directory_, flags(), seen_);
+  if (decision.stores_claim) record_claim();
   switch (decision.action) {
     case Action::ask:
       return ask_again();
@@ -205,18 +206,9 @@ void Startup::observe_as_member() {
   foreign_ = std::move(around.foreign);
   successors_ = std::move(around.successors);
 
-  const Findings unrelated = unrelated_among(findings_, cluster, tail.former());
-  const auto note = read_founding_note(data_.directory().path(), cluster);
-  if (note && note->claimed_address == options_.advertise) claimant_ = note->claimant;
-  // With --allow-open, a node without the secret may have responded.
-  for (const auto& other : note && !claimant_ && !options_.allow_open ? unrelated : Findings()) {
-    if (!may_claim(other.status) || !has_member_at(other.status, options_.advertise) ||
-        !must_give_way(*note, tail.members(), other.status, wall_clock_ms()))
-      continue;
-    claimant_ = {other.status.cluster, {other.status.id, other.address}};
-    const auto stored = store_claim(data_.directory().path(), *note, options_.advertise, *claimant_);
-    if (!stored) log::error(stored.error().what);
-    break;
+  if (const auto note = read_founding_note(data_.directory().path(), cluster); note && !claimant_) {
+    claimant_ = claimant_of({*note, tail.members(), options_.advertise, options_.allow_open},
+                            unrelated_among(findings_, cluster, tail.former()), wall_clock_ms());
   }
   seen_.is_claimed = claimant_.has_value();
 }
@@ -259,6 +251,14 @@ void Startup::store(start_table::Verdict verdict) {
   if (!stored)
     log::warn("this node cannot record which cluster it serves, so its next start may decide differently: " +
               stored.error().what);
+}
+
+void Startup::record_claim() {
+  const std::filesystem::path& directory = data_.directory().path();
+  const auto note = read_founding_note(directory, data_.identity()->cluster);
+  if (!note || !claimant_ || note->claimed_address == options_.advertise) return;
+  const auto stored = store_claim(directory, *note, options_.advertise, *claimant_);
+  if (!stored) log::error(stored.error().what);
 }
 
 // Only members that have responded are greeted.

@@ -69,6 +69,7 @@ class Startup {
   void check_reach();
 
   void store(start_table::Verdict verdict);
+  void record_claim();
   void greet_and_fail(const Obstacle& obstacle);
   void join(bool has_timeout);
   void on_joined(Joiner::Outcome outcome);

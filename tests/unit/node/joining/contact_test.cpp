@@ -2,6 +2,9 @@
 
 #include <gtest/gtest.h>
 
+#include "base/random_name.hpp"
+#include "node/joining/observation.hpp"
+
 namespace bellwether::node::contact_test {
 namespace {
 
@@ -25,6 +28,21 @@ TEST(Contacts, AReportEndsWhenTheAddressJoinsOrTenMinutesAfterTheLastContact) {
   EXPECT_EQ(contacts.addresses(now + 9min), "b:1");
   EXPECT_EQ(contacts.addresses(now + 14min), "b:1");
   EXPECT_EQ(contacts.addresses(now + 15min), "");
+}
+
+// A lone node once met a node with --dev at its --clusterip, and refused every later start.
+TEST(Contacts, ATemporaryClusterIsNeitherForeignNorAClaimant) {
+  for (const bool is_dev : {false, true}) {
+    Inquiry::Finding other{"a:1", {}};
+    other.status.cluster = is_dev ? temporary_cluster_id() : random_name();
+    other.status.id = NodeId{1};
+    MemberStatus& self = other.status.members.emplace_back();
+    self.id = other.status.id;
+    self.vote = true;
+    EXPECT_EQ(other.status.cluster.size(), 32U);
+    EXPECT_EQ(observe({"owls", {}, false, {}, {"a:1"}, false}, {other}).foreign.empty(), is_dev);
+    EXPECT_NE(may_claim(other.status), is_dev);
+  }
 }
 
 }  // namespace

@@ -116,7 +116,9 @@ TEST(StartTable, TheFirstMatchingRowDecidesAndEachRowIsNeeded) {
   ASSERT_EQ(inputs.size(), 442'368U);
   for (const Input& input : inputs) {
     const Row& row = *std::ranges::find_if(rows, [&](const Row& each) { return each.applies(input); });
-    ASSERT_EQ(input.decision(), row.decision) << "input " << input.number << ", row " << &row - rows.data();
+    Decision expected = row.decision;
+    expected.stores_claim = input.is_member() && input.is_claimed;
+    ASSERT_EQ(input.decision(), expected) << "input " << input.number << ", row " << &row - rows.data();
     used.insert(&row);
   }
   EXPECT_EQ(used.size(), rows.size());
@@ -125,7 +127,8 @@ TEST(StartTable, TheFirstMatchingRowDecidesAndEachRowIsNeeded) {
 TEST(StartTable, WithClusteripAClaimCanStopANodeButNeverChoosesItsCluster) {
   for (Input input : all_inputs()) {
     if (!input.has_clusterip || !input.is_claimed) continue;
-    const Decision claimed = input.decision();
+    Decision claimed = input.decision();
+    claimed.stores_claim = false;
     input.is_claimed = false;
     const bool follows_flags = claimed.action == Action::join_at_clusterip && input.names_foreign();
     ASSERT_TRUE(claimed == input.decision() || claimed.action == Action::exit || follows_flags)
