@@ -78,7 +78,7 @@ asio::awaitable<std::string> Doorkeeper::client_hello(Stream::Socket& socket) {
       wake_at(socket, 1);
       co_return start;
     }
-    start = std::string();  // a connection that sends no more holds no memory
+    std::string().swap(start);  // an assignment would keep the buffer
     wake_at(socket, *needed);
     std::tie(error) = co_await socket.async_wait(Stream::Socket::wait_read, as_result);
     if (error) break;

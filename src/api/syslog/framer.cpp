@@ -75,6 +75,9 @@ void Framer::finish(Records& out) {
   if (is_within_record()) end_record({}, out);
 }
 
+// Assigning an empty string would keep the buffer.
+void Framer::release() { std::string().swap(partial_); }
+
 std::uint64_t Framer::take_cut() { return std::exchange(cut_, 0); }
 
 std::size_t Framer::begin_record(std::string_view bytes) {
@@ -134,7 +137,7 @@ void Framer::end_record(std::string_view last_piece, Records& out) {
     record = without_line_break(record);
   }
   if (!record.empty()) out.add(record);
-  if (!is_in_one_piece) partial_ = std::string();  // gives its memory back, too
+  if (!is_in_one_piece) release();
   is_cut_ = false;
   counted_left_ = 0;
   place_ = Place::between;

@@ -25,6 +25,9 @@ class Framer {
 
   bool is_within_record() const { return place_ != Place::between || !partial_.empty(); }
   std::size_t held_bytes() const { return partial_.size(); }  // of a record that is not whole
+  std::size_t allocated_bytes() const { return partial_.empty() ? 0 : partial_.capacity(); }
+  // Discards the unfinished record, and frees its memory.
+  void release();
   // Returns how many records were too long and lost their end since the last call.
   std::uint64_t take_cut();
 

@@ -23,11 +23,10 @@ Server::Server(service::Service& service, asio::any_io_executor executor, Settin
       sessions_(
           std::make_shared<Sessions>(transport::Semaphore(settings_.in_hand_max), RefusalLog(service))) {}
 
-// What a session holds has a bound of its own: places, and one record of each connection.
 std::shared_ptr<transport::Session> Server::make(transport::Stream stream, transport::Standing standing,
-                                                 std::shared_ptr<transport::MemoryBudget>) {
+                                                 std::shared_ptr<transport::MemoryBudget> memory) {
   return std::make_shared<Session>(std::move(stream), std::move(standing), service_, settings_.topic,
-                                   sessions_, settings_.connections);
+                                   sessions_, settings_.connections, std::move(memory));
 }
 
 std::error_code Server::open_udp(const asio::ip::udp::endpoint& endpoint, asio::ip::udp::socket* dns) {

@@ -31,7 +31,8 @@ const StepName syslog_step("syslog");
 }  // namespace
 
 Session::Session(transport::Stream stream, const transport::Standing& standing, Service& service,
-                 std::string log, std::shared_ptr<Sessions> all, const transport::ConnectionLimits& limits)
+                 std::string log, std::shared_ptr<Sessions> all, const transport::ConnectionLimits& limits,
+                 std::shared_ptr<transport::MemoryBudget> memory)
     : socket_(std::move(stream)),
       sender_(transport::peer_address(socket_).to_string()),
       grant_(standing.grant ? std::make_shared<const access::Grant>(*standing.grant) : nullptr),
@@ -39,6 +40,10 @@ Session::Session(transport::Stream stream, const transport::Standing& standing, 
       log_(std::move(log)),
       all_(std::move(all)),
       limits_(limits),
+      memory_(std::move(memory),
+              [this] {
+                drop(ErrorCode::busy, "its record is unfinished, and this node's memory for clients is full");
+              }),
       wakeup_(socket_.get_executor()) {
   transport::set_stream_options(socket_.socket());
   all_->open.insert(this);
@@ -74,6 +79,8 @@ Unstored Session::abandon() {
   if (!std::exchange(is_open_, false)) return {};
   Unstored lost = std::exchange(in_hand_, {});
   lost.unread_bytes = framer_.held_bytes() + unread_bytes();
+  framer_.release();
+  memory_.hold(0);
   close_socket();
   wakeup_.notify();
   all_->open.erase(this);
@@ -130,6 +137,11 @@ asio::awaitable<void> Session::run() {
     if (!framer_.is_within_record() || records.count() > 0) waited_ = {};
     if (!goes_on) framer_.finish(records);  // Whatever was read is stored before the connection is closed.
     report_cut_records();
+    // This connection may have to give way here, and the log then names these records as lost, too.
+    in_hand_ = {.records = records.count()};
+    memory_.moved();
+    memory_.hold(framer_.allocated_bytes());
+    if (!is_open_) break;
     if (records.count() > 0) {
       co_await store(std::move(records));
     } else if (goes_on) {
@@ -189,7 +201,6 @@ void Session::refuse(ErrorCode code, const std::string& what, bool is_loss) {
 asio::awaitable<void> Session::store(Records records) {
   AppendRequest request = records.take();
   request.to.log = log_;
-  in_hand_ = {.records = request.count};
   while (is_open_) {
     AppendRequest again = request;
     const Packet answer = co_await append(std::move(again));

@@ -20,6 +20,7 @@
 #include "service/service.hpp"
 #include "transport/coroutine.hpp"
 #include "transport/limits.hpp"
+#include "transport/memory_budget.hpp"
 #include "transport/semaphore.hpp"
 #include "transport/session.hpp"
 #include "transport/stream.hpp"
@@ -52,7 +53,8 @@ struct Sessions {
 class Session : public transport::Session, public std::enable_shared_from_this<Session> {
  public:
   Session(transport::Stream stream, const transport::Standing& standing, service::Service& service,
-          std::string log, std::shared_ptr<Sessions> all, const transport::ConnectionLimits& limits);
+          std::string log, std::shared_ptr<Sessions> all, const transport::ConnectionLimits& limits,
+          std::shared_ptr<transport::MemoryBudget> memory);
   ~Session() override;
   void start() override;
   void close() override;
@@ -88,6 +90,8 @@ class Session : public transport::Session, public std::enable_shared_from_this<S
   const std::shared_ptr<Sessions> all_;
   const transport::ConnectionLimits limits_;
   Framer framer_;
+  // This counts the unfinished record. Sessions::places bounds the finished ones.
+  transport::MemoryBudget::Part memory_;
   transport::Wakeup wakeup_;             // the node has answered, there is a place, or it is closed
   transport::Clock::duration waited_{};  // for the rest of a record that is not whole
   // These records have been read, and their append has not succeeded yet.

@@ -36,7 +36,7 @@ class SyslogSession : public testing::Test {
     tcp::socket client(io);
     tcp::acceptor acceptor(io, tcp::endpoint(asio::ip::address_v4::loopback(), 0));
     client.connect(acceptor.local_endpoint());
-    sessions.push_back(server().make(acceptor.accept(), {}, nullptr));
+    sessions.push_back(server().make(acceptor.accept(), {}, memory));
     sessions.back()->place = std::make_shared<int>(0);
     places.push_back(sessions.back()->place);
     sessions.back()->start();
@@ -85,6 +85,7 @@ class SyslogSession : public testing::Test {
   FakeService service;
   std::string log;
   transport::ConnectionLimits limits;
+  std::shared_ptr<transport::MemoryBudget> memory = std::make_shared<transport::MemoryBudget>(limits);
   std::size_t in_hand_max = 2;
   milliseconds senders_close_within = std::chrono::hours(1);
   milliseconds drained_within = std::chrono::hours(1);
@@ -273,7 +274,7 @@ TEST_F(SyslogSession, AStoppedServerReportsTheSenderThatComesTooLate) {
   tcp::socket client(io);
   client.connect(acceptor.local_endpoint());
   send(client, "<13>a\n");
-  server().make(acceptor.accept(), {}, nullptr)->start();
+  server().make(acceptor.accept(), {}, memory)->start();
   EXPECT_THAT(service.refused, ElementsAre(ErrorCode::leaving));
   EXPECT_THAT(service.warnings, ElementsAre(HasSubstr("this node is stopping")));
 }
@@ -293,6 +294,24 @@ TEST_F(SyslogSession, ClosingAConnectionIsReportedOnlyIfRecordsAreLost) {
   EXPECT_THAT(service.refused, ElementsAre(ErrorCode::busy, ErrorCode::busy, ErrorCode::refused));
   EXPECT_THAT(service.warnings, ElementsAre(HasSubstr("retried"), HasSubstr("connection limit"),
                                             HasSubstr("no longer accepted")));
+}
+
+TEST_F(SyslogSession, AnUnfinishedRecordCountsAsMemoryForClientsAndTheStalestGivesWay) {
+  limits.clients_bytes_max = 50'000;
+  memory = std::make_shared<transport::MemoryBudget>(limits);
+  service.answer = Appended{};
+  const std::string beginning(30'000, 'x');
+  auto stalled = connect();
+  send(stalled, beginning);
+  ASSERT_TRUE(run([&] { return memory->held_bytes() >= beginning.size(); }));
+  auto active = connect();
+  send(active, beginning);
+  EXPECT_TRUE(is_closed(0));
+  EXPECT_THAT(service.warnings, ElementsAre(HasSubstr("memory for clients")));
+  send(active, "\n");
+  ASSERT_TRUE(wait_for_appends(1));
+  EXPECT_THAT(service.records(), ElementsAre(beginning));
+  EXPECT_EQ(memory->held_bytes(), 0U);
 }
 
 }  // namespace
