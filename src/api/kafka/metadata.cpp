@@ -158,6 +158,10 @@ class Metadata : public std::enable_shared_from_this<Metadata> {
       // The response has no error_message, so the reason is logged.
       if (response.error().code == ErrorCode::log_limit || response.error().code == ErrorCode::version)
         context_->warn("cannot create the topic " + std::string(name) + ": " + response.error().message);
+      if (response.error().code == ErrorCode::no_log)
+        context_->warn("cannot create the topic " + std::string(name) +
+                       ", because automatic creation is off (--no-new-topics). Create it, or give a source "
+                       "connector the settings topic.creation.default.*");
     }
     count_down();
   }

@@ -319,6 +319,7 @@ class KafkaWithoutLeader(WithClients):
         survivor = next(node for node in nodes if node is not leader)
         client = self.connect(survivor)
         self.assertEqual(UNKNOWN_LOG, client.describe()["error"])
+        until(lambda: "automatic creation is off" in survivor.said(), "the log says why the topic is not created")
         leader.kill()
         self.assertIsNone(client.receive_frame())
 
