@@ -8,16 +8,17 @@
 #include <variant>
 
 #include "base/buffer_pool.hpp"
+#include "base/join.hpp"
 #include "base/version.hpp"
 #include "login/login_service.hpp"
 #include "node/descriptors.hpp"
 #include "node/dev_mode.hpp"
-#include "node/joining/kept_copies.hpp"
 #include "node/joining/start_check.hpp"
 #include "node/report/log.hpp"
 #include "node/report/story.hpp"
 #include "node/syslog_drain.hpp"
 #include "settings/data_owner.hpp"
+#include "settings/shell_word.hpp"
 #include "storage/files/folder.hpp"
 #include "transport/coroutine.hpp"
 #include "transport/credentials.hpp"
@@ -66,6 +67,7 @@ Program::Program(Options options, MakeLanguages make_languages, EnvironmentLooku
     : options_(std::move(options)),
       make_languages_(std::move(make_languages)),
       manager_(io_, environment),
+      is_sigint_deliberate_(environment("LEAVE_ON_SIGINT") != nullptr),
       places_(environment, options_.port),
       steps_(options_.heartbeat, &tell_long_step),
       data_(options_, disk_events(), progress_reports(manager_)),
@@ -81,7 +83,7 @@ int Program::run() {
     stop_deadline_.emplace();
     watch_rotations();
     manager_.ready([this] { return standing(); });
-    options_.is_dev ? begin_alone() : startup_.begin(listener_->address().to_string());
+    options_.is_dev ? begin_alone() : startup_.begin(listens_on_);
     run_handlers();
   }
   logins_.reset();
@@ -112,6 +114,7 @@ bool Program::listen() {
   auto listener = transport::Listener::open(io_, options_.bind, options_.port, reception_, limits);
   if (!listener) return fail(listener.error().what), false;
   listener_ = *std::move(listener);
+  listens_on_ = listener_->address().to_string();
   Languages languages = make_languages_(service_, io_.get_executor());
   companion_ = std::move(languages.companion);
   services_in_use_ = std::move(languages.services_in_use);
@@ -308,10 +311,8 @@ void Program::start_node() {
   log::info(start_summary(options_));
   log::info("listening on " + options_.bind + ":" + std::to_string(options_.port) +
             (stable.last() == 0 ? ", joined" : ""));
-  if (const auto text = listening_warning(options_, listener_->address().to_string()); !text.empty())
-    log::warn(text);
+  if (const auto text = listening_warning(options_, listens_on_); !text.empty()) log::warn(text);
   if (!options_.data_directory_is_given) places_.note(data_.directory().path());
-  if (const auto text = in_words(copies_of(data_.directory().path())); !text.empty()) log::info(text);
   file_watch_.emplace(data_.directory(), *opened.store);
   if (logins_) logins_->keep_keys_in(data_.directory().path());
   Node::Events events;
@@ -389,10 +390,27 @@ void Program::on_signal(int signal) {
   }
   manager_.stopping();
   traces_.hurry();
-  const bool leave = signal == SIGINT || options_.leave_on_terminate;
+  // Across machines, a member that leaves takes a copy of every later write with it. Ctrl-C must not do that.
+  const bool leaves_on_sigint = is_sigint_deliberate_ || is_reached_from_here_only(options_, listens_on_);
+  const bool leave = options_.leave_on_terminate || (signal == SIGINT && leaves_on_sigint);
+  if (signal == SIGINT && !leave && node_) explain_how_to_leave();
   ends_by_ = leave ? Departure::Way::leave : Departure::Way::stop;
   if (node_ && !exiting_) return node_->depart(*ends_by_);
   if (exiting_ || !startup_.end_soon()) exit(exit_status::done);
+}
+
+void Program::explain_how_to_leave() {
+  const auto status = std::get<StatusAnswer>(node_->service().status());
+  std::vector<std::string> others;
+  for (const MemberStatus& member : status.members) {
+    if (member.id != status.id) others.push_back(member.address);
+  }
+  if (others.empty()) return;
+  log::info(
+      "SIGINT stops this node, and it stays a member. To take it out of the cluster for good: bellwetherctl "
+      "remove " +
+      std::to_string(number(status.id)) + " --clusterip " + settings::shell_word(join(others, ",")) +
+      (options_.keyring ? " --secret " + settings::shell_word(options_.secret_file) : ""));
 }
 
 void Program::restart() {

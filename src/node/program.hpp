@@ -88,6 +88,7 @@ class Program {
   void watch_rotations();
   std::string standing();  // for the service manager
   void on_signal(int signal);
+  void explain_how_to_leave();
   void fail(const std::string& why, int status = exit_status::failed);
   bool did(const OwnData::Done& done);  // false: this process ends for that reason
   void restart();
@@ -98,6 +99,8 @@ class Program {
   Traces traces_{options_.traces, options_.advertise, member_name(options_)};
   asio::io_context io_{1};
   ServiceManager manager_;
+  // The packaged unit says so, because it has no terminal and stops the node with SIGTERM.
+  const bool is_sigint_deliberate_;
   DataPlaces places_;
   std::function<LimitUse(const state::Store&)> services_in_use_;
   asio::signal_set signals_{io_};
@@ -114,6 +117,7 @@ class Program {
   Reception reception_{metrics_};
   ServiceReception service_{metrics_, own_names(options_), options_};
   std::unique_ptr<transport::Listener> listener_;
+  std::string listens_on_;
   std::shared_ptr<transport::SyslogReceiver> syslog_;
   std::unique_ptr<SecurityWatch> door_;
   std::unique_ptr<AccessFiles> access_files_;  // of a closed node

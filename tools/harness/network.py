@@ -166,6 +166,8 @@ class NetworkCluster(Cluster):
         node.address = f"{node.host.ip}:{node.port}"
         node.own_flags = ["--bind", node.host.ip]
         node.entrance = node.host.entrance
+        # SIGINT makes the node leave its cluster, as under the packaged unit.
+        node.environment["LEAVE_ON_SIGINT"] = "1"
         return node
 
     def hosts(self, nodes):

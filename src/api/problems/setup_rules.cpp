@@ -92,8 +92,9 @@ void check_voters(const MemberFacts& facts, Report& report) {
   report.add({.kind = Kind::too_few_voters,
               .summary = voters == 2 ? "the cluster has two voters, so writes stop when either of them fails"
                                      : "only one voter is left, so the cluster does not survive its failure",
-              .advice = "Add members until three vote. A node that was stopped with Ctrl-C has left the "
-                        "cluster, and joins again when it is started. These are the members now:",
+              .advice =
+                  "Add members until three vote. A node that has left the cluster, as Ctrl-C makes it do "
+                  "on loopback, joins again when it is started. These are the members now:",
               .command = "bellwetherctl members"});
 }
 

@@ -3,6 +3,7 @@
 #include <sys/stat.h>
 
 #include <algorithm>
+#include <optional>
 #include <system_error>
 
 #include "settings/shell_word.hpp"
@@ -16,18 +17,26 @@ namespace fs = std::filesystem;
 
 // Tells the copy of a leave from that of a rejoin, which may hold messages that the cluster does not have and so is not
 // offered for deletion.
-bool is_of_a_leave(const fs::path& folder) {
+std::optional<storage::Identity> leaver_in(const fs::path& folder) {
   const auto text = storage::read_whole_file(folder / "identity.json");
   const auto identity = text ? storage::decode_identity(*text) : tl::unexpected(text.error());
-  return identity && identity->membership == storage::Membership::left;
+  if (!identity || identity->membership != storage::Membership::left) return std::nullopt;
+  return *identity;
+}
+
+// An operator may have made a copy of a copy, such as DIR.left-3.bak, or have replaced it with a link.
+bool is_made_by_the_node(const fs::directory_entry& entry, const std::string& prefix) {
+  const std::string name = entry.path().filename().string();
+  std::error_code error;
+  return name.starts_with(prefix) &&
+         name.find_first_not_of("0123456789.-", prefix.size()) == std::string::npos &&
+         !entry.is_symlink(error);
 }
 
 void add_folders(const fs::path& parent, const std::string& prefix, KeptCopies& copies) {
   std::error_code error;
   for (fs::directory_iterator entry(parent, error), end; !error && entry != end; entry.increment(error)) {
-    const bool is_meant =
-        entry->path().filename().string().starts_with(prefix) && is_of_a_leave(entry->path());
-    if (!is_meant) continue;
+    if (!is_made_by_the_node(*entry, prefix) || !leaver_in(entry->path())) continue;
     copies.folders.push_back(entry->path());
     copies.bytes += bytes_on_disk(entry->path());
   }
@@ -64,9 +73,28 @@ std::string in_words(const KeptCopies& copies) {
   std::string text = (count == 1 ? std::string("a copy") : std::to_string(count) + " copies") +
                      " of this node's log from before it left " + (count == 1 ? "takes " : "take ") +
                      std::to_string((copies.bytes + mib - 1) / mib) +
-                     " MiB. The cluster has the messages; to delete what is kept: rm -r";
+                     " MiB. It may have what this cluster lacks, or has purged. To delete it: rm -r";
   for (const fs::path& folder : copies.folders) text += " " + settings::shell_word(folder.string());
   return text;
+}
+
+std::vector<std::string> delete_redundant_copies(const fs::path& directory, const storage::Identity& member) {
+  std::vector<std::string> report;
+  for (const fs::path& folder : copies_of(directory).folders) {
+    const auto leaver = leaver_in(folder);
+    if (!leaver || leaver->cluster != member.cluster || leaver->epoch != member.epoch ||
+        leaver->id >= member.id)
+      continue;
+    // The identity goes last, so that the next start finishes an interrupted deletion.
+    std::error_code error;
+    fs::remove_all(folder / "log", error);
+    if (!error) fs::remove_all(folder, error);
+    report.push_back(error
+                         ? "cannot delete " + folder.string() + ": " + error.message()
+                         : "this node has caught up, and has deleted its former data in " + folder.string());
+  }
+  if (std::string rest = in_words(copies_of(directory)); !rest.empty()) report.push_back(std::move(rest));
+  return report;
 }
 
 }  // namespace bellwether::node

@@ -329,7 +329,7 @@ void define_membership(std::vector<settings::Flag>& flags, Raw& raw) {
                    .help = "as leader, do not slow producers down for a voter that falls behind",
                    .reader = settings::into_switch(raw.options.no_pacing)});
   flags.push_back({.names = "--leave-on-terminate",
-                   .help = "SIGTERM leaves the cluster, as SIGINT does",
+                   .help = "leave the cluster at SIGTERM and SIGINT, instead of staying a member",
                    .reader = settings::into_switch(raw.options.leave_on_terminate)});
 }
 

@@ -2,6 +2,7 @@
 import os
 import re
 import shutil
+import signal
 import socket
 import unittest
 from unittest import mock
@@ -206,6 +207,23 @@ class OtherMachine(ClusterTest):
             raise unittest.SkipTest(reason)
         self.cluster = network.NetworkCluster(programs())
         self.addCleanup(self.cluster.close)
+
+    def test_stays_a_member_after_ctrl_c_and_leaves_by_one_command(self):
+        """After Ctrl-C on two of three machines, the third once acknowledged writes alone."""
+        first, second = self.cluster.start(2)
+        second.stop()
+        second.environment = {}
+        second.start()
+        self.cluster.wait_until_whole(2)
+        second.stop(signal.SIGINT)
+        self.assertIn(f"bellwetherctl remove 2 --clusterip {first.address}", second.said())
+        second.start()
+        leader = self.cluster.wait_until_whole(2)
+        self.assertEqual(2, second.status()["id"])
+        removed = self.cluster.ctl("remove", str(leader.id), at=leader)
+        self.assertEqual(0, removed.returncode, removed.stderr)
+        self.assertEqual(4, leader.wait_for_exit())
+        self.assertEqual(1, len(self.cluster.wait_for_leader().status()["members"]))
 
     def test_is_not_joined_by_a_node_that_it_cannot_reach(self):
         """Such a node was listed under 127.0.0.1, where every other member finds itself."""
