@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <string_view>
 #include <system_error>
 
 #include "settings/shell_word.hpp"
@@ -24,13 +25,17 @@ std::optional<storage::Identity> leaver_in(const fs::path& folder) {
   return *identity;
 }
 
-// An operator may have made a copy of a copy, such as DIR.left-3.bak, or have replaced it with a link.
+// The node appends an id to the prefix, and perhaps a small number after a dot or a dash. An operator may have made a copy of
+// such a folder, such as DIR.left-3.bak or DIR.left-3.20270105, or have replaced it with a link.
 bool is_made_by_the_node(const fs::directory_entry& entry, const std::string& prefix) {
+  constexpr std::string_view digits = "0123456789";
+  constexpr std::size_t suffix_bytes_max = 4;
   const std::string name = entry.path().filename().string();
+  if (!name.starts_with(prefix)) return false;
+  const std::size_t suffix = std::min(name.find_first_not_of(digits, prefix.size()), name.size());
   std::error_code error;
-  return name.starts_with(prefix) &&
-         name.find_first_not_of("0123456789.-", prefix.size()) == std::string::npos &&
-         !entry.is_symlink(error);
+  return name.size() - suffix <= suffix_bytes_max &&
+         name.find_first_not_of(digits, suffix + 1) == std::string::npos && !entry.is_symlink(error);
 }
 
 void add_folders(const fs::path& parent, const std::string& prefix, KeptCopies& copies) {
