@@ -411,8 +411,8 @@ void Node::follow_configuration() {
 
 void Node::on_answers(const std::vector<Inquiry::Finding>& findings) {
   if (departure_) return;
-  if (const auto why =
-          is_starting_ && !is_given_up_ ? why_not_to_follow(own_.cluster, findings) : std::nullopt) {
+  const auto why = why_not_to_follow(own_.cluster, engine_.replica().promised(), findings);
+  if (why && is_starting_ && !is_given_up_) {
     give_up_cluster();
     return events_.on_leader_below_floor(*why);
   }

@@ -119,7 +119,7 @@ bool Joiner::is_of_own_cluster(const StatusAnswer& status) const {
 Joiner::Step Joiner::on_member_below_floor(const std::string& seed, const std::string& target,
                                            const StatusAnswer& status) {
   const Inquiry::Finding member{target, status};
-  if (auto why = why_not_to_follow(status.cluster, {member})) {
+  if (auto why = why_not_to_follow(status.cluster, Ballot(), {member})) {
     finish(LeaderBelowFloor{*std::move(why)});
     return {target};
   }

@@ -62,7 +62,7 @@ std::optional<std::string> why_not_to_join(const std::vector<Inquiry::Finding>& 
   return std::nullopt;
 }
 
-std::optional<std::string> why_not_to_follow(const std::string& cluster,
+std::optional<std::string> why_not_to_follow(const std::string& cluster, Ballot promised,
                                              const std::vector<Inquiry::Finding>& findings) {
   std::optional<std::string> why;
   for (const auto& finding : findings) {
@@ -70,6 +70,7 @@ std::optional<std::string> why_not_to_follow(const std::string& cluster,
     if (status.cluster != cluster || status.role != MemberRole::leader) continue;
     // The upgraded members refuse an old node, so it may not know yet that they have elected another leader.
     if (!is_below_floor(status)) return std::nullopt;
+    if (!status.leader && status.ballot < promised) continue;
     why = below_floor_text("the leader, " + name_of(status.id) + " (" + finding.own_address() + "),") +
           ". This node exits, and the leader's release can still start on its data directory";
   }

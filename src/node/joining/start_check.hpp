@@ -32,8 +32,9 @@ std::optional<std::string> why_not_to_start(const Options& options,
 // they do not.
 std::optional<std::string> why_not_to_join(const std::vector<Inquiry::Finding>& findings);
 
-// Returns why a starting node must exit if a program below the floor leads `cluster`, or else nullopt (KV17).
-std::optional<std::string> why_not_to_follow(const std::string& cluster,
+// Returns why a starting node must exit if a program below the floor leads `cluster`, or else nullopt (KV17). `promised`
+// is the highest ballot that the starting node has promised.
+std::optional<std::string> why_not_to_follow(const std::string& cluster, Ballot promised,
                                              const std::vector<Inquiry::Finding>& findings);
 
 // Returns true if only processes on this machine reach the address that the node advertises. `listens_on` is the IP

@@ -53,7 +53,7 @@ TEST_F(OptionsTest, SyslogByUdpIsOffUntilAFlagAVariableOrAFileTurnsItOn) {
   EXPECT_TRUE(good({}).syslog_udp);
 }
 
-// Whoever reads a node's output needs no token, and a purge does not reach it.
+// A node's output can be read without a token, and a purge does not reach it.
 TEST_F(OptionsTest, ANodeWithASecretPrintsMessagesOnlyIfAskedTo) {
   const std::string secret = file_with(access::line_of(access::new_secret()));
   EXPECT_FALSE(good({}).quiet);
