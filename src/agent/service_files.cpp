@@ -106,6 +106,8 @@ std::string why_unknown(const nlohmann::json& service) {
 }
 
 Result<nlohmann::json> parse_service_file(const std::string& path, const std::string& text) try {
+  if (text.find('\0') != std::string::npos)
+    return invalid_file(path, "the file contains zero bytes: save it as UTF-8");
   if (excess_of(text, {.depth_max = consul::body_depth_max, .values_max = JsonBounds::any}) !=
       JsonExcess::none)
     return invalid_file(path, "the JSON is nested too deeply");

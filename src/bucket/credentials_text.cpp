@@ -153,6 +153,8 @@ Result<AccessKey> checked_key(AccessKey key) {
 }
 
 Result<AccessKey> parse_credentials(std::string_view whole, const std::string& profile) {
+  if (whole.find('\0') != std::string_view::npos)
+    return bad_credentials("contains zero bytes: save it as UTF-8");
   const std::string_view text = settings::trimmed(whole);
   if (const auto json = nlohmann::json::parse(text, nullptr, false, true); json.is_structured()) {
     std::vector<AccessKey> keys;

@@ -54,6 +54,7 @@ TEST_F(ServiceFilesTest, AnErrorNamesTheFileAndTheField) {
   const std::vector<std::pair<std::string, std::string>> cases = {
       {R"({"service":{"name":"b","port":"80"}})", "Port is not a number: remove the quotes"},
       {std::string("\xff\xfe{\0}", 5), "save it as UTF-8"},
+      {std::string("{\0}\0", 4), "save it as UTF-8"},
       {R"({"service":{"name":"b","prot":80}})", "prot"},
       {R"({"service":{"name":"b","checks":[{"ttl":"5s","intervall":"1s"}]}})", "intervall"},
       {R"({"service":{"name":"b","check":{"args":["true"],"interval":"1s"}}})", "Args"},

@@ -43,6 +43,11 @@ TEST(CredentialsText, TheUsualFormatsHaveTheSameKey) {
     expect_in_every_encoding(text, "ID s t==");
 }
 
+// PowerShell's >> appends UTF-16 to a file in UTF-8.
+TEST(CredentialsText, InUtf16WithoutAMarkIsRefusedWithTheCure) {
+  EXPECT_EQ(key_in(std::string("[ci]\na\0w\0s\0", 11)), "contains zero bytes: save it as UTF-8");
+}
+
 // The JSON of containers and instances was once accepted without its token.
 TEST(CredentialsText, TokenIsTheSessionTokenOnlyInJson) {
   const std::string json = R"({"Code": "Success", "AccessKeyId": "ID", "SecretAccessKey": "s", )";
