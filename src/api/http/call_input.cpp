@@ -46,7 +46,10 @@ std::string names_in_words(std::string_view list) {
 std::string suggestion_for(std::string_view typed, std::string_view list) {
   std::vector<std::string> names;
   for_each_item(list, [&](std::string_view name) { names.emplace_back(name); });
-  const std::string meant = settings::nearest(typed.substr(0, shown_name_bytes_max), names);
+  typed = typed.substr(0, shown_name_bytes_max);
+  const std::string_view successor = settings::successor_of(typed);
+  const std::string meant =
+      is_listed(successor, list) ? std::string(successor) : settings::nearest(typed, names);
   return meant.empty() ? meant : "did you mean " + meant + "?";
 }
 

@@ -301,6 +301,12 @@ Response options(const Target& target, Service&) {
 // Every path takes OPTIONS. Its time is counted as the session's own.
 const Route options_route{"*", Method::options, Right::none, options, any_input, {}, StepName("HTTP")};
 
+const char* hint_for_path(std::string_view path) {
+  if (path.starts_with("/v1/logs")) return "use /v1/topics";
+  if (path.starts_with("/v1/readers")) return "use /v1/groups";
+  return path.starts_with("/ui") ? "the dashboard is at /" : "GET /v1/openapi.json lists the endpoints";
+}
+
 // A client that goes through a proxy sends the whole address.
 std::string_view without_origin(std::string_view target) {
   const auto scheme_end = target.starts_with("http://") ? 7u : target.starts_with("https://") ? 8u : 0u;
@@ -340,11 +346,9 @@ std::variant<const Route*, Refusal> resolve(const Request& request) {
   const auto pattern = pattern_of(path);
   const bool exists =
       path == "*" ? request.method == Method::options : std::ranges::count(all, pattern, &Route::path) > 0;
-  if (!exists) {
-    return refuse(
-        404, ErrorCode::unknown_type, "there is nothing at " + std::string(path),
-        path.starts_with("/ui") ? "the dashboard is at /" : "GET /v1/openapi.json lists the endpoints");
-  }
+  if (!exists || (pattern == library_commit_path && request.method != Method::put))
+    return refuse(404, ErrorCode::unknown_type, "there is nothing at " + std::string(path),
+                  hint_for_path(path));
   if (request.method == Method::options) return &options_route;
   for (const Route& route : all) {
     if (route.path == pattern && serves(route.method, request.method)) return &route;

@@ -85,5 +85,5 @@ class UnappliedInput(SharedClusterTest):
         for body in ({"next": "end"}, {"next": [0, 0], "back": True}):
             call(self.leader, "PUT", path, body, status=400)
         self.assertEqual(["c"], [line["message"] for line in lines(self.leader, "/v1/topics/linked/messages?group=static")])
-        for gone in ("/v1/logs", "/v1/logs/linked/messages", "/v1/readers", "/v1/readers/static"):
-            call(self.leader, "GET", gone, status=404)
+        for gone in ("/v1/logs", "/v1/logs/linked/messages", "/v1/readers", "/v1/readers/static", path):
+            self.assertRegex(call(self.leader, "GET", gone, status=404)["hint"], "^use /v1/(topics|groups)$")

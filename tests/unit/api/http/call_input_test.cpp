@@ -48,6 +48,7 @@ TEST(CallInput, TheNearestNameIsSuggested) {
     EXPECT_THAT(refusal_of(Method::get, std::string("/v1/messages?") + typed),
                 HasSubstr("did you mean offset?"));
   EXPECT_THAT(refusal_of(Method::get, "/v1/topics/a/messages?part=1"), HasSubstr("did you mean partition?"));
+  EXPECT_THAT(refusal_of(Method::get, "/v1/topics/a/messages?reader=b"), HasSubstr("did you mean group?"));
   EXPECT_EQ(read_offset_reset(R"({"offset":1,"partiton":0})", 0).error().why.hint, "did you mean partition?");
 }
 
