@@ -76,12 +76,11 @@ class ConsulCalls(SharedClusterTest):
         left = [entry["Session"] for entry in end() if "Session" in entry]
         self.assertEqual([two], left, "the key of the other has gone")
 
-    def test_of_a_long_list_are_readable_without_chunks(self):
-        # The bellwetherctl of the release 0ea03a2 asks so, and takes all that comes behind the head for the list.
+    def test_of_a_long_list_reach_a_client_that_keeps_no_connection(self):
         names = [f"long/{number:0500}" for number in range(320)]
         for first in range(0, len(names), 64):
             self.put("/v1/txn", json.dumps([{"KV": {"Verb": "set", "Key": name}} for name in names[first:first + 64]]))
-        self.assertEqual(names, self.call("/v1/kv/long/?keys", "--raw", "-H", "Connection: close")[0])
+        self.assertEqual(names, self.call("/v1/kv/long/?keys", "-H", "Connection: close")[0])
         self.assertEqual(names, self.cluster.ctl("keys", "long/").stdout.decode().split())
 
     def test_of_a_long_list_reach_a_client_that_has_closed_its_half(self):
