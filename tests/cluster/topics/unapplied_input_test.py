@@ -1,4 +1,4 @@
-"""Our HTTP API refuses a parameter, a field or a body that it does not apply, and changes nothing then (docs/http.md)."""
+"""Our HTTP API refuses a parameter, field or body that it does not apply, and changes nothing (docs/http.md)."""
 import json
 from typing import Any
 
@@ -84,6 +84,7 @@ class UnappliedInput(SharedClusterTest):
         call(self.leader, "PUT", path, {"part": 1, "next": 3, "log_id": topic_id + 1}, status=404)
         for body in ({"next": "end"}, {"next": [0, 0], "back": True}):
             call(self.leader, "PUT", path, body, status=400)
-        self.assertEqual(["c"], [line["message"] for line in lines(self.leader, "/v1/topics/linked/messages?group=static")])
+        unread = lines(self.leader, "/v1/topics/linked/messages?group=static")
+        self.assertEqual(["c"], [line["message"] for line in unread])
         for gone in ("/v1/logs", "/v1/logs/linked/messages", "/v1/readers", "/v1/readers/static", path):
             self.assertRegex(call(self.leader, "GET", gone, status=404)["hint"], "^use /v1/(topics|groups)$")

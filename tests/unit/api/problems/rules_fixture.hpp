@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "../../service/fake_node.hpp"
+#include "api/problems/queue_rules.hpp"
 #include "api/problems/rules.hpp"
 
 namespace bellwether::problems::rules_test {
