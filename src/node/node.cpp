@@ -127,7 +127,6 @@ Node::Node(asio::io_context& io, const Options& options, storage::DataDirectory&
       recovered_elsewhere_(given_clusterip(options), options.rejoin, rivals_.all(), options.heartbeat),
       rejoins_(options.rejoin),
       is_dev_(options.is_dev),
-      has_copies_(!copies_of(directory.path()).folders.empty()),
       search_(io, seed_addresses(options),
               [this](const std::vector<Inquiry::Finding>& findings) { on_answers(findings); }),
       other_clusters_(io, seed_addresses(options), options.seeds_are_given, hello_to(own_, nobody),
@@ -314,20 +313,6 @@ void Node::on_step() {
   if (engine_.replica().is_of_another_history() && !std::exchange(is_outvoted_, true)) on_other_history();
   if (rejoins_ && !gives_up_its_log_ && engine_.replica().is_left_behind()) on_left_behind();
   follow_successors();
-  if (!has_caught_up_ && !departure_) delete_copies_once_caught_up();
-}
-
-// This member's own join is later in the log than the leave of any former one.
-void Node::delete_copies_once_caught_up() {
-  has_caught_up_ = engine_.replica().decided_state().members().has(identity_.id) &&
-                   member_states_.own_state() == service::SyncState::in_sync;
-  if (!has_caught_up_ || !has_copies_) return;
-  auto work = [directory = directory_.path(), identity = identity_] {
-    return delete_redundant_copies(directory, identity);
-  };
-  engine_.workers().put_aside(std::move(work), [](const std::vector<std::string>& report) {
-    for (const std::string& line : report) log::info(line);
-  });
 }
 
 // A removal may be in the log still when a leader is elected, and be decided after that. It stands before the entries of that
@@ -477,11 +462,10 @@ void Node::on_departed(Departure::Result result) {
   if (result == Departure::Result::left) {
     mark(storage::Membership::left);
     constexpr std::uint64_t mib = 1024 * 1024;
-    log::info("left the cluster. A next start joins it as a new member, and keeps the " +
-              std::to_string(bytes_on_disk(directory_.path()) / mib) + " MiB in " +
-              directory_.path().string() +
-              " until it has caught up. To restart a node as the same member, stop it with SIGTERM: kill, or "
-              "systemctl stop");
+    log::info(
+        "left the cluster. A next start joins it as a new member, and keeps the " +
+        std::to_string(bytes_on_disk(directory_.path()) / mib) + " MiB in " + directory_.path().string() +
+        " as a copy. To restart a node as the same member, stop it with SIGTERM: kill, or systemctl stop");
   } else if (result == Departure::Result::stopped) {
     if (identity_.membership == storage::Membership::leaving) write_membership(storage::Membership::member);
     log::info(is_dev_ ? "stopped; the temporary data is removed"

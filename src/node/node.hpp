@@ -88,7 +88,6 @@ class Node {
   void on_installed(const replication::Snapshot& snapshot);
   void on_decided(const replication::DecidedEntry& decided);
   void on_step();
-  void delete_copies_once_caught_up();
   void tell_metrics(metrics::Exposition& exposition);  // of a scrape
   void on_readable();
   void on_hello(const Hello& hello);
@@ -139,8 +138,6 @@ class Node {
   RecoveredElsewhere recovered_elsewhere_;
   const bool rejoins_;  // --rejoin
   const bool is_dev_;
-  const bool has_copies_;
-  bool has_caught_up_ = false;
   bool is_given_up_ = false;
   MemberSearch search_;
   OtherClusters other_clusters_;

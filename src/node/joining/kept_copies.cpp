@@ -3,8 +3,6 @@
 #include <sys/stat.h>
 
 #include <algorithm>
-#include <optional>
-#include <string_view>
 #include <system_error>
 
 #include "settings/shell_word.hpp"
@@ -18,30 +16,18 @@ namespace fs = std::filesystem;
 
 // Tells the copy of a leave from that of a rejoin, which may hold messages that the cluster does not have and so is not
 // offered for deletion.
-std::optional<storage::Identity> leaver_in(const fs::path& folder) {
+bool is_of_a_leave(const fs::path& folder) {
   const auto text = storage::read_whole_file(folder / "identity.json");
   const auto identity = text ? storage::decode_identity(*text) : tl::unexpected(text.error());
-  if (!identity || identity->membership != storage::Membership::left) return std::nullopt;
-  return *identity;
-}
-
-// The node appends an id to the prefix, and perhaps a small number after a dot or a dash. An operator may have made a copy of
-// such a folder, such as DIR.left-3.bak or DIR.left-3.20270105, or have replaced it with a link.
-bool is_made_by_the_node(const fs::directory_entry& entry, const std::string& prefix) {
-  constexpr std::string_view digits = "0123456789";
-  constexpr std::size_t suffix_bytes_max = 4;
-  const std::string name = entry.path().filename().string();
-  if (!name.starts_with(prefix)) return false;
-  const std::size_t suffix = std::min(name.find_first_not_of(digits, prefix.size()), name.size());
-  std::error_code error;
-  return name.size() - suffix <= suffix_bytes_max &&
-         name.find_first_not_of(digits, suffix + 1) == std::string::npos && !entry.is_symlink(error);
+  return identity && identity->membership == storage::Membership::left;
 }
 
 void add_folders(const fs::path& parent, const std::string& prefix, KeptCopies& copies) {
   std::error_code error;
   for (fs::directory_iterator entry(parent, error), end; !error && entry != end; entry.increment(error)) {
-    if (!is_made_by_the_node(*entry, prefix) || !leaver_in(entry->path())) continue;
+    const bool is_meant =
+        entry->path().filename().string().starts_with(prefix) && is_of_a_leave(entry->path());
+    if (!is_meant) continue;
     copies.folders.push_back(entry->path());
     copies.bytes += bytes_on_disk(entry->path());
   }
@@ -78,28 +64,9 @@ std::string in_words(const KeptCopies& copies) {
   std::string text = (count == 1 ? std::string("a copy") : std::to_string(count) + " copies") +
                      " of this node's log from before it left " + (count == 1 ? "takes " : "take ") +
                      std::to_string((copies.bytes + mib - 1) / mib) +
-                     " MiB. It may have what this cluster lacks, or has purged. To delete it: rm -r";
+                     " MiB. The cluster has the messages; to delete what is kept: rm -r";
   for (const fs::path& folder : copies.folders) text += " " + settings::shell_word(folder.string());
   return text;
-}
-
-std::vector<std::string> delete_redundant_copies(const fs::path& directory, const storage::Identity& member) {
-  std::vector<std::string> report;
-  for (const fs::path& folder : copies_of(directory).folders) {
-    const auto leaver = leaver_in(folder);
-    if (!leaver || leaver->cluster != member.cluster || leaver->epoch != member.epoch ||
-        leaver->id >= member.id)
-      continue;
-    // The identity goes last, so that the next start finishes an interrupted deletion.
-    std::error_code error;
-    fs::remove_all(folder / "log", error);
-    if (!error) fs::remove_all(folder, error);
-    report.push_back(error
-                         ? "cannot delete " + folder.string() + ": " + error.message()
-                         : "this node has caught up, and has deleted its former data in " + folder.string());
-  }
-  if (std::string rest = in_words(copies_of(directory)); !rest.empty()) report.push_back(std::move(rest));
-  return report;
 }
 
 }  // namespace bellwether::node

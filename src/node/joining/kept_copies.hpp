@@ -1,5 +1,5 @@
 // node/joining/kept_copies.hpp: the logs that are kept from earlier memberships of this node. Each time that the node leaves
-// its cluster, one more is kept, until the node has caught up with that cluster again.
+// its cluster, one more is kept, and only a person deletes them.
 // Threads: the caller's.
 #pragma once
 
@@ -7,8 +7,6 @@
 #include <filesystem>
 #include <string>
 #include <vector>
-
-#include "storage/directory/data_directory.hpp"
 
 namespace bellwether::node {
 
@@ -26,10 +24,5 @@ std::uint64_t bytes_on_disk(const std::filesystem::path& folder);
 
 // Returns how much space the copies take and the command that deletes them, or an empty text if there are none.
 std::string in_words(const KeptCopies& copies);
-
-// Deletes the copies that earlier members of `member`'s cluster have left, which still have what a purge has erased since. A
-// restored or recovered cluster has another id, and may lack what its former members had. Returns lines for the log.
-std::vector<std::string> delete_redundant_copies(const std::filesystem::path& directory,
-                                                 const storage::Identity& member);
 
 }  // namespace bellwether::node
