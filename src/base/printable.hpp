@@ -1,4 +1,4 @@
-// base/printable.hpp: bytes that a stranger chose, made safe to show on one line of a terminal.
+// base/printable.hpp: escapes untrusted bytes, so that they are safe to show on one line of a terminal.
 #pragma once
 
 #include <string>

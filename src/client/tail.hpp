@@ -32,7 +32,7 @@ struct LogToRead {
 };
 
 struct TailOptions {
-  // Without a log the tail reads `messages` from `from` on.
+  // If `log` is not set, the tail reads the topic `messages`, starting at `from`.
   std::optional<LogToRead> log;
   ReadFrom from;
   bool details = false;  // as in a TailRequest

@@ -98,7 +98,7 @@ struct NewPlace {
   std::uint64_t value = 0;
 };
 
-// What `append`, `tail`, `topic` and `group` are told about a topic.
+// These options describe the topic of the commands `append`, `tail`, `topic` and `group`.
 struct LogOptions {
   std::string name;  // empty: `messages`
   std::optional<std::uint32_t> part;
