@@ -21,6 +21,10 @@ int main(int argc, char** argv) try {
     if (stored) {
       std::cout << "took order " + number + "\n" << std::flush;
       response.set_content("Thank you.\n", "text/plain");
+    } else if (stored.error().kind() == bellwether::ClientError::Kind::refused) {
+      std::cerr << stored.error().what() << '\n';
+      response.status = 422;
+      response.set_content("The order was refused. Has another one its number?\n", "text/plain");
     } else {
       std::cerr << stored.error().what() << '\n';
       response.status = 503;

@@ -10,6 +10,7 @@ const members = (env.BELLWETHER_CLUSTERIP || "127.0.0.1:8001").split(",");
 let current = 0;
 
 // The order's number is the idempotency key, so the order is stored once, however often it is sent.
+// Returns false if another order has this number.
 async function store(number, order) {
   const end = Date.now() + 30_000;
   for (let member = current; ; member = (member + 1) % members.length) {
@@ -21,7 +22,7 @@ async function store(number, order) {
     }).catch((error) => new Response(error.message, { status: 503 }));
     const said = await answer.text().catch((error) => error.message);
     current = member;
-    if (answer.ok) return;
+    if (answer.ok || answer.status === 422) return answer.ok;
     const mayPass = answer.status >= 500 || answer.status === 429;
     if (!mayPass || Date.now() > end) throw new Error(`${members[member]}: ${said}`);
     await sleep(50);
@@ -33,7 +34,8 @@ createServer(async (request, response) => {
   if (request.method !== "PUT" || !number) return response.writeHead(404).end();
   if (!(request.headers["content-length"] <= 65_536)) return response.writeHead(413).end();
   try {
-    await store(number, `order ${number}: ${await text(request)}`);
+    const isStored = await store(number, `order ${number}: ${await text(request)}`);
+    if (!isStored) return response.writeHead(422).end("Another order has this number.\n");
     console.log(`took order ${number}`);
     response.end("Thank you.\n");
   } catch (error) {

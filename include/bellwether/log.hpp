@@ -23,8 +23,9 @@ struct AppendOptions {
   std::optional<std::string_view> key = {};
   /// The part of the log. Without a part and a key, the leader takes the part whose turn it is.
   std::optional<std::uint32_t> part = {};
-  /// A name for this message, of 1 to 255 printable ASCII characters, as HTTP's `Idempotency-Key`. A later append to the log with this
-  /// name stores nothing and is told the place of the first, also in another process. So it may be repeated after `unknown`.
+  /// A name for this message, of 1 to 255 printable ASCII characters, as HTTP's `Idempotency-Key`. A later append of the same message
+  /// with this name stores nothing and returns the first one's offset, also in another process. So it may be retried after `unknown`.
+  /// Another message or key with this name fails as `refused`.
   /// send() takes no such name, and named messages that are under way together keep no order.
   std::string_view once = {};
   /// The cluster stores the message only if this lead still holds. Otherwise the call fails as `not_leading`.

@@ -23,6 +23,7 @@ constexpr std::uint64_t contents_version_with_deletion_map = 6;
 constexpr std::uint64_t contents_version_with_login_revocations = 7;
 constexpr std::uint64_t contents_version_with_offset_skips = 8;
 constexpr std::uint64_t contents_version_with_sparse_windows = 9;
+constexpr std::uint64_t contents_version_with_key_digests = 10;
 
 nlohmann::json archives_json(const std::vector<ArchiveFile>& files) {
   nlohmann::json array = nlohmann::json::array();
@@ -114,6 +115,7 @@ Result<std::vector<Stretch>> usable_stretches(const Contents& contents) {
 }
 
 std::uint64_t version_for_level(std::uint32_t level) {
+  if (level >= state::key_digests_level) return contents_version_with_key_digests;
   if (level >= state::sparse_windows_level) return contents_version_with_sparse_windows;
   if (level >= state::offset_skips_level) return contents_version_with_offset_skips;
   if (level >= state::login_revocations_level) return contents_version_with_login_revocations;

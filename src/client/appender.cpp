@@ -364,10 +364,15 @@ void Appender::take_answers() {
 void Appender::on_answer(const Tagged& answer) {
   if (const auto* members = std::get_if<MembersAnswer>(&answer.packet)) return on_members(*members);
   if (answer.id == members_request) return;  // refused: the members known so far have to do
-  if (const auto* error = std::get_if<ErrorAnswer>(&answer.packet)) return on_error(*error);
-  const auto* appended = std::get_if<Appended>(&answer.packet);
   const Window& window = outbox_.window();
-  // A name that is known gets the answer of the first time, whatever the group holds now.
+  if (const auto* error = std::get_if<ErrorAnswer>(&answer.packet)) {
+    // Named groups keep no order, so a name that was used before fails only its own group.
+    if (error->is_reused_key() && options_.has_named_groups && window.in_flight() > 0)
+      return on_appended({}, describe_refusal(leader_->address(), *error));
+    return on_error(*error);
+  }
+  const auto* appended = std::get_if<Appended>(&answer.packet);
+  // A name that was stored without a digest gets the original response, whatever the group holds now.
   const bool fits = appended != nullptr && window.in_flight() > 0 &&
                     (options_.has_named_groups || appended->count == window.oldest().count);
   if (fits) return on_appended(*appended);
@@ -392,7 +397,7 @@ void Appender::on_members(const MembersAnswer& answer) {
   if (events_.on_members) events_.on_members(addresses);
 }
 
-void Appender::on_appended(const Appended& answer) {
+void Appender::on_appended(const Appended& answer, std::string refusal) {
   const PendingGroup group = outbox_.window().acknowledge();
   progressed_ = true;
   answer_within_ = options_.answer_within;
@@ -406,6 +411,7 @@ void Appender::on_appended(const Appended& answer) {
   acknowledgement.count = group.count;
   acknowledgement.offset = answer.offset;
   acknowledgement.part = answer.part;
+  acknowledgement.refusal = std::move(refusal);
   const auto now = steady_clock::now();
   progressed_at_ = now;
   acknowledgement.latency = now - group.since;

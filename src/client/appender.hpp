@@ -100,6 +100,8 @@ struct Acknowledgement {
   std::uint32_t part = 0;
   // The time since append() took the first message of the group.
   std::chrono::nanoseconds latency{};
+  // If this text is not empty, the group is not stored, because its name belongs to other messages. Only named groups can have it.
+  std::string refusal;
 };
 
 struct AppendFailure {
@@ -197,7 +199,7 @@ class Appender : public std::enable_shared_from_this<Appender> {
   void on_answer(const Tagged& answer);
   void ask_for_members();
   void on_members(const MembersAnswer& answer);
-  void on_appended(const Appended& answer);
+  void on_appended(const Appended& answer, std::string refusal = {});
   void on_error(const ErrorAnswer& answer);
   void on_gap(const ErrorAnswer& answer);
   void on_forgotten(const ErrorAnswer& answer);

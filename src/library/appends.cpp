@@ -220,6 +220,10 @@ void Appends::on_stored(const QueuePtr& queue, const client::Acknowledgement& ac
   pull(queue, std::move(lock));
   if (due.empty()) return has_reported_.notify_all();
   for (const Callback& callback : due) {
+    if (!acknowledgement.refusal.empty()) {
+      callback.on_stored(ClientError(ClientError::Kind::refused, acknowledgement.refusal));
+      continue;
+    }
     Stored stored{.part = acknowledgement.part};
     if (acknowledgement.offset) stored.offset = *acknowledgement.offset + (callback.message - first);
     callback.on_stored(stored);

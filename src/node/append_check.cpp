@@ -4,6 +4,7 @@
 
 #include "node/engine/credible_time.hpp"
 #include "node/report/refusals.hpp"
+#include "records/digest.hpp"
 #include "records/unpacked.hpp"
 
 namespace bellwether::node {
@@ -35,6 +36,7 @@ AppendCheck::AppendCheck(const replication::Replica& replica, const AppendReques
   if (!request.is_record_batch) return;
   now_ms_ = static_cast<std::int64_t>(credible_now_ms(replica));
   cost_ = records::cost_to_check(request.messages.span());
+  if (!request.key.empty()) cost_ += records::cost_to_unpack(request.messages.span());
   if (rules_.is_log_append_time) cost_.bytes += request.messages.size();
 }
 
@@ -45,6 +47,7 @@ AppendCheck::Checked AppendCheck::apply(AppendRequest request) const {
     const auto valid = validate_record_batch(request.messages, request.count);
     if (!valid) return tl::unexpected(valid.error());
     batch = *valid;
+    if (!request.key.empty()) request.digest = records::digest_of_batch(request.messages, request.count);
     if (rules_.is_log_append_time) request.messages = records::with_append_time(request.messages, now_ms_);
   }
   return Accepted{std::move(request), rules_.judge(batch, now_ms_)};

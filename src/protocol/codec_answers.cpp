@@ -253,6 +253,8 @@ void fields(auto& io, Is<ErrorAnswer> auto& error) {
   io.optional("missing", error.missing);
   io.optional("recovered_as", error.recovered_as);
   io.optional("expired", error.expired);
+  io.optional("offset", error.offset);
+  io.optional("partition", error.partition);
 }
 
 std::span<const PacketRow> answer_rows() {

@@ -20,7 +20,7 @@
 // docs/internals/compaction.md describes.
 // Flag 16, only with flag 4: the batch is part of a transaction. Flag 32: the group marks the end of one. The operations of
 // transactions follow the messages. All three need level 5, and docs/internals/transactions.md describes them.
-// Flag 64, only with flag 4: the group's header ends with a u32 checksum of its records, which is not 0 (level 7).
+// Flag 64, only with flag 4 (level 7) or flag 1 (level 12): the group's header ends with a u32 checksum of its messages, which is not 0.
 //
 // The sum is XXH3-64, seeded with the entry's index, over header (with sum = 0) and body: an entry at the wrong place
 // fails. The leader makes it once; every receiver and reader checks it.
@@ -77,7 +77,7 @@ struct Group {
   // The first message has this offset in its part. It stays 0 in `messages`, whose offsets follow from the entries before.
   Offset offset = 0;
   BatchNumber number = {};
-  // A batch with a number may have a checksum of its records, which its retries share (KA6). 0 stands for none.
+  // A batch with a number (KA6) or a key (P3) may have a checksum of its messages, which its retries share. 0 stands for none.
   std::uint32_t checksum = 0;
 
   // A copy was first appended, and first copied, at these times. The second is 0 in the first copy itself.

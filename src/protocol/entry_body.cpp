@@ -72,7 +72,7 @@ void fields(Io& io, Is<Group> auto& group) {
   flags = static_cast<std::uint8_t>(front >> 8);
   if ((flags & checksum_flag) != 0) {
     io.numbers(group.checksum);
-    io.require(group.checksum != 0 && (flags & number_flag) != 0);
+    io.require(group.checksum != 0 && (flags & (number_flag | key_flag)) != 0);
   }
   if constexpr (Io::reads) {
     group.is_record_batch = (flags & record_batch_flag) != 0;

@@ -107,6 +107,8 @@ struct AppendRequest {
   bool is_record_batch = false;
   // The span that has caused the request (docs/monitoring.md). It is no part of the log.
   TraceParent trace = {};
+  // This field is never encoded. The leader's AppendCheck sets it for a record batch with a key, because that may need a worker.
+  std::uint32_t digest = 0;
 
   // Such an append has the type `append-to`.
   bool needs_logs() const { return is_record_batch || !to.is_messages(); }
@@ -423,6 +425,11 @@ struct ErrorAnswer {
   std::string recovered_as;                // wrong-cluster: what the asker's cluster goes on as
   // This is true if a login was refused because its token or JWT has expired.
   bool expired = false;
+  // If an idempotency key was refused because it names other messages, these are stored here.
+  std::optional<Offset> offset = {};
+  std::optional<std::uint32_t> partition = {};
+
+  bool is_reused_key() const { return offset.has_value(); }
 };
 
 using PacketVariant =

@@ -168,10 +168,15 @@ void Leader::seal() {
 // P3, against the tail state, which the groups of the open batch are part of.
 void Leader::append(RequestId request, const Group& group, Bytes messages, const AppendTerms& terms) {
   if (batch_.bytes_with(group.bytes) > core_.options.batch_bytes_max) seal();
-  if (group.key != no_key && answer_known_key(request, group.key)) return;
-  // An append that is repeated while the cluster is being closed to strangers would otherwise be stored twice.
-  const bool may_be_older = core_.options.serves_strangers && terms.former_key != no_key;
-  if (may_be_older && answer_known_key(request, terms.former_key)) return;
+  if (group.key != no_key) {
+    if (answer_known_key(request, group.key, group.checksum)) return;
+    // An append that is repeated while the cluster is being closed to strangers would otherwise be stored twice.
+    const bool may_be_older = core_.options.serves_strangers && terms.former_key != no_key;
+    if (may_be_older && answer_known_key(request, terms.former_key, group.checksum)) return;
+    if (group.checksum != 0 && !core_.log.tail_state().has_key_digests())
+      return append_with_first_digest(request, group, std::move(messages), terms);
+    if (batch_.bytes_with(group.bytes + sizeof(group.checksum)) > core_.options.batch_bytes_max) seal();
+  }
   if (group.producer != no_producer) {
     const state::Producers& producers = core_.log.tail_state().producers();
     const bool is_known = may_use(producers, group.producer, terms.client);
@@ -196,7 +201,7 @@ void Leader::append(RequestId request, const Group& group, Bytes messages, const
   batch_.add(group, std::move(messages));
   core_.waiters.add(index, core_.promised, request,
                     AppendDone{.index = index, .offset = offset, .count = group.count, .part = part},
-                    core_.now, {.producer = group.producer, .sequence = group.sequence, .key = group.key});
+                    core_.now, {.producer = group.producer, .sequence = group.sequence, .key = group.key, .digest = group.checksum});
 }
 
 // ---- the store
@@ -286,7 +291,7 @@ bool Leader::answer_repeated(RequestId request, const CommandGroup& group, std::
 
 void Leader::await_commands(RequestId request, std::uint32_t count, const CommandQueue::Place& place) {
   core_.waiters.add(place.index, place.ballot, request, RunDone{.count = count, .outcomes = {}},
-                    taken_since_.value_or(core_.now), {.commands = place.group});
+                    taken_since_.value_or(core_.now), {.commands = static_cast<std::uint32_t>(place.group)});
 }
 
 // While strangers are served, too, a program that has just got its token goes on with the producer that it had before.
@@ -417,12 +422,29 @@ void Leader::answer_placed(RequestId request, const AppendDone& done, const Wait
                     since, group);
 }
 
-bool Leader::answer_known_key(RequestId request, const AppendKey& key) {
+// Returns false if the key is not known.
+bool Leader::answer_known_key(RequestId request, const AppendKey& key, std::uint32_t digest) {
   const state::PlacedKey* placed = core_.log.tail_state().keys().find(key);
   if (placed == nullptr) return false;
-  answer_placed(request, {placed->index, placed->offset, placed->count, placed->part}, {.key = key},
-                core_.now);
+  const AppendDone done{placed->index, placed->offset, placed->count, placed->part};
+  if (placed->may_be(digest)) {
+    answer_placed(request, done, {.key = key, .digest = digest}, core_.now);
+    return true;
+  }
+  // The refusal is final, so it waits until the original can no longer be undone.
+  if (done.index > core_.log.last()) seal();
+  Refused refused;
+  refused.code = ErrorCode::refused;
+  refused.original = Refused::Original{*done.offset, done.part};
+  give_verdict(request, {std::move(refused), done.index}, core_.now);
   return true;
+}
+
+// An append must not fail during an upgrade, so it loses its digest until all members support the level.
+void Leader::append_with_first_digest(RequestId request, Group group, Bytes messages, const AppendTerms& terms) {
+  prefer_level(state::key_digests_level);
+  if (!core_.log.tail_state().has_key_digests()) group.checksum = 0;
+  append(request, group, std::move(messages), terms);
 }
 
 // Its place is forgotten, so it is at least 1,024 groups old; but if the producer has so many in flight, it may be

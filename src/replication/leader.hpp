@@ -146,7 +146,8 @@ class Leader {
   std::optional<bool> has_room_in_store(const CommandGroup& group, std::string_view commands,
                                         std::uint64_t limit);
   void await_commands(RequestId request, std::uint32_t count, const CommandQueue::Place& place);
-  bool answer_known_key(RequestId request, const AppendKey& key);  // false: it is not known
+  bool answer_known_key(RequestId request, const AppendKey& key, std::uint32_t digest);
+  void append_with_first_digest(RequestId request, Group group, Bytes messages, const AppendTerms& terms);
   void answer_placed(RequestId request, const AppendDone& done, const WaitedGroup& group, Ticks since);
   void answer_forgotten(RequestId request, const Group& group);
   void doubt(RequestId request, const Group& group, const ClientName& client);

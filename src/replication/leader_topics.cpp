@@ -29,7 +29,7 @@ void Leader::append_to(RequestId request, Group group, Bytes messages, AppendTer
   group.key = key_in_topic(group.key, topic->id);
   terms.former_key = key_in_topic(terms.former_key, topic->id);
   if (*partition != messages_part) group.offset = core_.log.tail_state().logs().find(*partition)->next;
-  if (group.checksum != 0) prefer_level(state::batch_checksums_level);
+  if (group.checksum != 0 && group.key == no_key) prefer_level(state::batch_checksums_level);
   if (group.number.is_transactional) {
     if (!admit_to_transaction(request, group, terms)) return;
   } else if (group.number.producer != 0) {
@@ -40,7 +40,7 @@ void Leader::append_to(RequestId request, Group group, Bytes messages, AppendTer
                        core_.options.batch_bytes_max;
   if (is_full || batch_.count() > entry_messages_max) seal();
   // A disk that is short of space keeps the level from rising, and the log cannot have a checksum without it.
-  if (!core_.log.tail_state().has_batch_checksums()) group.checksum = 0;
+  if (group.key == no_key && !core_.log.tail_state().has_batch_checksums()) group.checksum = 0;
   append(request, group, std::move(messages), terms);
 }
 

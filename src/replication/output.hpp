@@ -65,6 +65,12 @@ struct Refused {
   NodeId leader = nobody;            // not_leader
   std::optional<Sequence> expected;  // sequence_gap
   std::string reason;                // refused: why, for a person
+  // An idempotency key is refused because it names other messages, which are stored here (P3).
+  struct Original {
+    Offset offset = 0;
+    std::uint32_t partition = 0;
+  };
+  std::optional<Original> original = {};
 };
 using Answer = std::variant<AppendDone, RunDone, RenewDone, RegisterDone, ReadDone, JoinDone, AdminDone,
                             Refused, TransactionDone>;

@@ -62,7 +62,7 @@ ClientAnswer Waiters::by_table(Waiter waiter, const state::Tables& state) {
   if (waiter.group.key != no_key) return by_keys(std::move(waiter), state.keys());
   const state::Producers& producers = state.producers();
   auto* done = std::get_if<AppendDone>(&waiter.answer);
-  const auto [producer, sequence, key, commands] = waiter.group;
+  const auto [producer, sequence, key, digest, commands] = waiter.group;
   if (done == nullptr || !producers.knows(producer)) return refusal(waiter.request, ErrorCode::unknown);
   if (sequence > producers.last_sequence(producer)) return refusal(waiter.request, ErrorCode::retry);
   const state::PlacedGroup* placed = producers.find(producer, sequence);
@@ -74,10 +74,10 @@ ClientAnswer Waiters::by_table(Waiter waiter, const state::Tables& state) {
   return {.request = waiter.request, .answer = std::move(waiter.answer)};
 }
 
-// A key that is not there may have been there, so many keys ago.
+// A key that is missing, or names other messages by now, may have been stored and evicted.
 ClientAnswer Waiters::by_keys(Waiter waiter, const state::Keys& keys) {
   const state::PlacedKey* placed = keys.find(waiter.group.key);
-  if (placed == nullptr) return refusal(waiter.request, ErrorCode::unknown);
+  if (placed == nullptr || !placed->may_be(waiter.group.digest)) return refusal(waiter.request, ErrorCode::unknown);
   return {
       .request = waiter.request,
       .answer = AppendDone{

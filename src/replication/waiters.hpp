@@ -19,7 +19,8 @@ struct WaitedGroup {  // by which the replicated tables know an append
   ProducerId producer = no_producer;
   Sequence sequence = 0;
   AppendKey key = no_key;
-  std::size_t commands = 0;  // of a RunDone: the number of the group in its entry
+  std::uint32_t digest = 0;
+  std::uint32_t commands = 0;  // of a RunDone: the number of the group in its entry
 };
 
 class Waiters {

@@ -25,7 +25,7 @@ const PlacedKey* Keys::find(const AppendKey& key) const {
   return found == numbers_.end() ? nullptr : &placed_[found->second - first_];
 }
 
-void Keys::encode(FieldWriter& out, bool with_parts) const {
+void Keys::encode(FieldWriter& out, bool with_parts, bool with_digests) const {
   out.put(static_cast<std::uint32_t>(placed_.size()));
   for (const PlacedKey& placed : placed_) {
     out.put(placed.key.high);
@@ -34,10 +34,11 @@ void Keys::encode(FieldWriter& out, bool with_parts) const {
     out.put(placed.offset);
     out.put(placed.count);
     if (with_parts) out.put_all(placed.part, placed.elsewhere);
+    if (with_digests) out.put(placed.digest);
   }
 }
 
-bool Keys::decode(FieldReader& in, Index applied, std::uint64_t total, bool with_parts) {
+bool Keys::decode(FieldReader& in, Index applied, std::uint64_t total, bool with_parts, bool with_digests) {
   const auto count = in.take<std::uint32_t>();
   if (count > keys_max_) return false;
   Index last_index = 1;
@@ -53,6 +54,7 @@ bool Keys::decode(FieldReader& in, Index applied, std::uint64_t total, bool with
       placed.part = in.take<std::uint32_t>();
       placed.elsewhere = in.take<std::uint64_t>();
     }
+    if (with_digests) placed.digest = in.take<std::uint32_t>();
     const bool follows = placed.index >= last_index && placed.index <= applied && placed.position() >= end;
     const bool fits =
         placed.count > 0 && placed.position() <= total && placed.count <= total - placed.position();

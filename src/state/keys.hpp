@@ -28,8 +28,12 @@ struct PlacedKey {
   // These two are as in a PlacedGroup (producers.hpp).
   std::uint32_t part = 0;
   std::uint64_t elsewhere = 0;
+  // This is the digest of the messages, or 0 if they were appended below key_digests_level.
+  std::uint32_t digest = 0;
 
   std::uint64_t position() const { return offset + elsewhere; }
+  // Returns false if the digests prove that these are other messages.
+  bool may_be(std::uint32_t other_digest) const { return digest == 0 || other_digest == 0 || digest == other_digest; }
   friend bool operator==(const PlacedKey&, const PlacedKey&) = default;
 };
 
@@ -43,8 +47,8 @@ class Keys {
   std::size_t size() const { return placed_.size(); }
 
   // state_encoding.hpp; decode() into an empty one, false: not as it is written.
-  void encode(FieldWriter& out, bool with_parts = false) const;
-  bool decode(FieldReader& in, Index applied, std::uint64_t total, bool with_parts = false);
+  void encode(FieldWriter& out, bool with_parts, bool with_digests) const;
+  bool decode(FieldReader& in, Index applied, std::uint64_t total, bool with_parts, bool with_digests);
 
  private:
   void remember(const PlacedKey& placed);

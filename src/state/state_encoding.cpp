@@ -26,6 +26,7 @@ constexpr std::uint32_t transaction_details_flag = 256;
 constexpr std::uint32_t deletion_map_flag = 512;
 constexpr std::uint32_t login_revocations_flag = 1024;
 constexpr std::uint32_t offset_skips_flag = 2048;
+constexpr std::uint32_t key_digests_flag = 4096;
 constexpr std::uint8_t votes_flag = 1;
 constexpr std::uint8_t stays_learner_flag = 2;
 
@@ -169,7 +170,7 @@ void Tables::encode_front(FieldWriter& out) const {
           (has_transaction_details() ? transaction_details_flag : 0) |
           (has_deletion_map() ? deletion_map_flag : 0) |
           (level_ >= login_revocations_level ? login_revocations_flag : 0) |
-          (level_ >= offset_skips_level ? offset_skips_flag : 0));
+          (level_ >= offset_skips_level ? offset_skips_flag : 0) | (has_key_digests() ? key_digests_flag : 0));
   out.put(applied_);
   out.put(next_offset());
   out.put(epoch_);
@@ -185,7 +186,7 @@ void Tables::encode_back(FieldWriter& out) const {
   for (const std::string& cluster : former_) out.put(std::string_view(cluster));
   members_.encode(out);
   producers_.encode(out, has_logs());
-  if (keys_.size() > 0) keys_.encode(out, has_logs());
+  if (keys_.size() > 0) keys_.encode(out, has_logs(), has_key_digests());
   if (producers_.has_owners()) producers_.encode_owners(out);
   if (has_configs()) {
     out.put(recovered_at_);
@@ -200,12 +201,13 @@ bool Tables::decode(FieldReader& in) {
   const auto flags = in.take<std::uint32_t>();
   if ((flags & ~(recovered_flag | keys_flag | store_flag | owners_flag | logs_flag | configs_flag |
                  retention_flag | transactions_flag | transaction_details_flag | deletion_map_flag |
-                 login_revocations_flag | offset_skips_flag)) != 0)
+                 login_revocations_flag | offset_skips_flag | key_digests_flag)) != 0)
     return false;
   applied_ = in.take<std::uint64_t>();
   logs_.decode_messages(in.take<std::uint64_t>());
   epoch_ = in.take<std::uint64_t>();
   cluster_ = in.take_text();
+  const bool with_digests = (flags & key_digests_flag) != 0;
   const bool with_logs = (flags & logs_flag) != 0;
   const bool with_transactions = (flags & transactions_flag) != 0;
   if (with_transactions && (flags & retention_flag) == 0) return false;
@@ -219,7 +221,7 @@ bool Tables::decode(FieldReader& in) {
   const bool has_members = members_.decode(in) && members_.changed_at() <= applied_;
   if (!has_members || !producers_.decode(in, applied_, logs_.total(), with_logs)) return false;
   if ((flags & keys_flag) != 0 &&
-      (!keys_.decode(in, applied_, logs_.total(), with_logs) || keys_.size() == 0))
+      (!keys_.decode(in, applied_, logs_.total(), with_logs, with_digests) || keys_.size() == 0))
     return false;
   if ((flags & owners_flag) != 0 && !producers_.decode_owners(in)) return false;
   const bool with_configs = (flags & configs_flag) != 0;
@@ -234,12 +236,12 @@ bool Tables::decode(FieldReader& in) {
   const bool with_map = (flags & deletion_map_flag) != 0;
   const bool with_logins = (flags & login_revocations_flag) != 0;
   const bool with_skips = (flags & offset_skips_flag) != 0;
-  if ((flags & store_flag) == 0) return !with_logs && !with_map && !with_logins && !with_skips;
+  if ((flags & store_flag) == 0) return !with_logs && !with_map && !with_logins && !with_skips && !with_digests;
   level_ = in.take<std::uint32_t>();
   return has_store() && has_logs() == with_logs && has_configs() == with_configs &&
          has_retention() == with_retention && has_transaction_details() == with_details &&
          has_deletion_map() == with_map && (level_ >= login_revocations_level) == with_logins &&
-         (level_ >= offset_skips_level) == with_skips;
+         (level_ >= offset_skips_level) == with_skips && has_key_digests() == with_digests;
 }
 
 bool State::decode(FieldReader& in) {
@@ -317,6 +319,7 @@ std::uint32_t level_in(std::span<const std::byte> encoded) {
   FieldReader in(encoded);
   in.take<std::uint32_t>();  // version
   const auto flags = in.take<std::uint32_t>();
+  if ((flags & key_digests_flag) != 0) return key_digests_level;
   if ((flags & offset_skips_flag) != 0) return offset_skips_level;
   if ((flags & login_revocations_flag) != 0) return login_revocations_level;
   if ((flags & deletion_map_flag) != 0) return deletion_map_level;

@@ -4,7 +4,7 @@
 // Format, version 1, little-endian; a text is a u16 length and its bytes:
 //   u32 version, u32 flags (1: it was recovered, 2: it has keys, 4: it has a store, 8: producers have
 //              owners, 16: it has level 3, 32: level 4, 64: level 5, 128: it has had transactions, 256: level 6, 512: level 7,
-//              1024: level 8, 2048: level 9), u64 applied, u64 next offset, u64 epoch, text cluster
+//              1024: level 8, 2048: level 9, 4096: level 12), u64 applied, u64 next offset, u64 epoch, text cluster
 //   logs, only with flag 16: u64 offsets used by all parts, u64 bytes of `messages`, u32 next id of a part,
 //              u32 count of the logs beside `messages`, then each, ascending by name:
 //                text name, u64 id, u64 retain_ms, u32 parts, then each: u32 id, u64 first offset, u64 next offset, u64 bytes
@@ -21,7 +21,7 @@
 //              u64 id, u64 last sequence, u64 last activity, u32 groups, then each group, the last one's
 //              sequence being `last sequence`: u64 index, u64 offset, u32 count
 //   keys, only with that flag: u32 count, not 0, then each, in the log's order:
-//              u64 high, u64 low, u64 index, u64 offset, u32 count
+//              u64 high, u64 low, u64 index, u64 offset, u32 count, and only with flag 4096, at the very end: u32 digest or 0
 //   owners, only with that flag: u32 count, not 0, then each, ascending by id: u64 id of the producer, text owner, not empty
 //   only with flag 32: u64 entry of the last recovery, then for each log, ascending by name: text configs and, except for
 //              `messages`, u64 origin and for each part: u8 gaps, then each: u64 first offset, u64 end

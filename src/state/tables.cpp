@@ -138,7 +138,7 @@ bool Tables::place(const txn::Operation& operation) {
 // Every batch comes through here twice at each member, and the calls would cost as much as the work.
 [[gnu::flatten]] bool Tables::place(const Group& group) {
   if (group.is_copy || (group.is_record_batch && !has_logs())) return false;
-  if (group.checksum != 0 && !has_batch_checksums()) return false;
+  if (group.checksum != 0 && !(group.key == no_key ? has_batch_checksums() : has_key_digests())) return false;
   if (group.number.is_transactional) return transactions_.place(group, {applied_ + 1, logs_, batch_numbers_});
   const Partition* partition = logs_.place(group, has_logs());
   if (partition == nullptr) return false;
@@ -149,7 +149,7 @@ bool Tables::place(const txn::Operation& operation) {
     return producers_.place(group.producer,
                             {group.sequence, index, offset, group.count, partition->number, elsewhere});
   if (group.key != no_key)
-    return keys_.place({group.key, index, offset, group.count, partition->number, elsewhere});
+    return keys_.place({group.key, index, offset, group.count, partition->number, elsewhere, group.checksum});
   return group.number.producer == 0 || batch_numbers_.place(group, index, offset);
 }
 

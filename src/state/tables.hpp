@@ -56,8 +56,10 @@ constexpr std::uint32_t share_groups_level = offset_skips_level;
 constexpr std::uint32_t jobs_level = 10;
 // At this level a share group's window may count only unfinished records, and is stored with long runs.
 constexpr std::uint32_t sparse_windows_level = 11;
+// At this level an idempotency key is remembered with a digest of its messages (P3).
+constexpr std::uint32_t key_digests_level = 12;
 // This release understands all levels up to this one.
-constexpr std::uint32_t newest_level = sparse_windows_level;
+constexpr std::uint32_t newest_level = key_digests_level;
 
 // Returns the level that these valid commands need. A need that the `present` level meets may be left out.
 std::uint32_t level_for_commands(const Bytes& commands, std::uint32_t present);
@@ -103,6 +105,7 @@ class Tables {
   bool has_transaction_details() const { return level_ >= transaction_details_level; }
   bool has_deletion_map() const { return level_ >= deletion_map_level; }
   bool has_batch_checksums() const { return level_ >= batch_checksums_level; }
+  bool has_key_digests() const { return level_ >= key_digests_level; }
   // Returns the entry of the last restore or forced recovery since configs_level, or 0.
   Index recovered_at() const { return recovered_at_; }
   const std::string& cluster() const { return cluster_; }

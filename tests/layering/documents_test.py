@@ -250,9 +250,9 @@ class Numbers(unittest.TestCase):
     def test_versions_of_the_formats_are_those_of_the_sources(self) -> None:
         page = files()["docs/internals/storage.md"] + files()["docs/internals/backups.md"]
         told = dict(re.findall(r"`BELLW(\w+)` \|\n\| 8 \| 4 \| version, (\d+)", page))
-        [backups] = re.findall(r"\| `format` \| (\d+)" + r"; (\d+) once .*" * 8, page)
+        [backups] = re.findall(r"\| `format` \| (\d+)" + r"; (\d+) once .*" * 9, page)
         told.update(zip(("backup.json", "with logs", "with configs", "with archives", "level 6", "level 7", "level 8",
-                         "level 9", "level 11"), backups))
+                         "level 9", "level 11", "level 12"), backups))
         names = {"SEG": "log_version", "CKP": "checkpoint_version", "IDX": "index_version", "REP": "repair_version",
                  "ENT": "entries_version", "backup.json": "contents_version",
                  "with logs": "contents_version_with_topics",
@@ -261,7 +261,8 @@ class Numbers(unittest.TestCase):
                  "level 7": "contents_version_with_deletion_map",
                  "level 8": "contents_version_with_login_revocations",
                  "level 9": "contents_version_with_offset_skips",
-                 "level 11": "contents_version_with_sparse_windows"}
+                 "level 11": "contents_version_with_sparse_windows",
+                 "level 12": "contents_version_with_key_digests"}
         self.assertEqual({kind: values_of("(storage|backup)", name) for kind, name in names.items()},
                          {kind: {int(version)} for kind, version in told.items()})
 

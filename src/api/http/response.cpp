@@ -172,7 +172,8 @@ Response response_of(const Refusal& refusal) {
 Response response_of(const Packet& answer) {
   const auto* error = std::get_if<ErrorAnswer>(&answer);
   if (error == nullptr) return {200, "application/json", json_of(answer), {}};
-  return {status_of(error->code), "application/json", json_of(answer), {}, error->code};
+  const int status = error->is_reused_key() ? 422 : status_of(error->code);
+  return {status, "application/json", json_of(answer), {}, error->code};
 }
 
 int status_of(ErrorCode code) {

@@ -6,6 +6,7 @@
 #include "access/fingerprint.hpp"
 #include "base/little_endian.hpp"
 #include "node/report/refusals.hpp"
+#include "records/digest.hpp"
 
 namespace bellwether::node {
 namespace {
@@ -40,6 +41,8 @@ Group group_of(const AppendRequest& request) {
   group.count = request.count;
   group.bytes = static_cast<std::uint32_t>(request.messages.size());
   group.is_record_batch = request.is_record_batch;
+  if (group.key != no_key)
+    group.checksum = request.is_record_batch ? request.digest : records::digest_of_plain(request.messages);
   return group;
 }
 

@@ -89,6 +89,17 @@ ErrorAnswer no_majority(const replication::Replica& replica) {
   return answer;
 }
 
+// The code is one that every client takes for final.
+ErrorAnswer reused_key(const replication::Refused::Original& original) {
+  auto answer = refusal(ErrorCode::refused,
+                        "the idempotency key already names another message, at offset " +
+                            std::to_string(original.offset) + " of partition " + std::to_string(original.partition),
+                        "nothing was stored; give each message a key of its own, and retry with the same content");
+  answer.offset = original.offset;
+  answer.partition = original.partition;
+  return answer;
+}
+
 }  // namespace
 
 bool is_long_without_majority(const replication::Replica& replica) {
@@ -130,6 +141,7 @@ std::optional<LeaderInfo> leader_info(const replication::Replica& replica) {
 }
 
 ErrorAnswer explain(const replication::Refused& refused, const replication::Replica& replica) {
+  if (refused.original) return reused_key(*refused.original);
   const bool nobody_missing =
       missing_voters(replica).empty();  // they are back, the leader goes on after this round
   if (refused.code == ErrorCode::no_majority && !nobody_missing) return no_majority(replica);

@@ -47,7 +47,7 @@ TEST(Keys, FullTablesFitASnapshot) {
   FieldWriter out;
   Keys keys(limits.keys_max);
   for (std::uint64_t number = 1; number <= limits.keys_max; ++number) keys.place(placed(number));
-  keys.encode(out);
+  keys.encode(out, false, true);
   constexpr std::size_t bytes_of_a_producer = 28, bytes_of_a_group = 20;
   constexpr std::size_t bytes_of_a_member =
       19 + bellwether::limits::token_bytes_max + bellwether::limits::address_bytes_max;

@@ -66,6 +66,7 @@ void Checkers::on_refused(const Machine& machine, const AskedAppend& asked, cons
   const auto& replica = *machine.replica;
   const NodeId leader = refused.leader;
   const auto has_led = [&](const Established& one) { return one.ballot.id == leader; };
+  if (refused.original && !asked.reuses_key) fail(machine, "P3: takes a retry for another message");
   switch (refused.code) {
     case ErrorCode::not_leader:
       if (leader == nobody || leader == machine.id)

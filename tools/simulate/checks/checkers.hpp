@@ -26,6 +26,7 @@ struct AskedAppend {
   ProducerId producer = no_producer;
   Sequence sequence = 0;
   Sequence stored = 0;  // of its producer, the greatest that was decided when it was asked
+  bool reuses_key = false;
 };
 
 class Checkers {

@@ -1,4 +1,5 @@
 // What clients that append see over a change of the leader (consensus.md P3, P4, L12, T22, T28).
+#include <array>
 #include <vector>
 
 #include "checks/history.hpp"
@@ -307,6 +308,28 @@ void an_undecided_append_is_known_by_its_key(const Life& life) {
   expect_stored_once(stage, tag, last, 2);
 }
 
+// Two messages race for one key across a failover. The checkers see to it that no discarded message is acknowledged.
+void another_message_under_a_known_key_is_refused(const Life& life) {
+  Stage stage(shape_of(life, 3), false);
+  Cluster& cluster = stage.cluster;
+  const NodeId leader = stage.steady_leader();
+  const Tag key = cluster.next_tag();
+  const std::array tags = {cluster.next_tag(), cluster.next_tag()};
+  std::array<Heard, 2> early;
+  for (std::size_t at = 0; at < 2; ++at) append_with_digest(stage, leader, tags.at(at), key, early.at(at));
+  cluster.run_for(units(cluster.random.between(0, 16)));
+  const NodeId next = fail_over(stage, leader);
+  std::array<Heard, 2> late;
+  for (std::size_t at = 0; at < 2; ++at) append_with_digest(stage, next, tags.at(at), key, late.at(at));
+  cluster.run_for(rounds(4));
+  const std::size_t winner = is_stored(late[0]) ? 0 : 1;
+  expect_stored_once(stage, tags.at(winner), late.at(winner), 2);
+  stage.expect(refusal(late.at(1 - winner)) == ErrorCode::refused, "the other message is refused");
+  const auto original = std::get<replication::Refused>(*late.at(1 - winner)).original;
+  stage.expect(original && original->offset == cluster.history().find(tags.at(winner))->offset, "the refusal names the original");
+  stage.expect(refusal(early.at(winner)) != ErrorCode::refused, "no refusal rests on an entry that is undone");
+}
+
 void the_oldest_key_is_forgotten(const Life& life) {
   Shape shape = shape_of(life, 3);
   shape.producer_limits.keys_max = 3;
@@ -378,6 +401,7 @@ std::vector<Scenario> client_scenarios() {
        an_append_that_is_repeated_under_its_key_keeps_its_offset},
       {"key-of-undecided", "", "an undecided append is known by its key",
        an_undecided_append_is_known_by_its_key},
+      {"key-reused", "P3", "another message under a known key is refused", another_message_under_a_known_key_is_refused},
       {"key-of-old", "", "the oldest key is forgotten", the_oldest_key_is_forgotten},
       {"key-in-snapshot", "", "keys go with a snapshot", keys_go_with_a_snapshot},
       {"open-batch", "", "an open batch takes nobody else with it", an_open_batch_takes_nobody_else_with_it},

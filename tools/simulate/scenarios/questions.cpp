@@ -77,6 +77,19 @@ void append_keyed(Stage& stage, NodeId at, Tag tag, Heard& heard) {
   ask(stage, at, std::move(question), heard);
 }
 
+void append_with_digest(Stage& stage, NodeId at, Tag tag, Tag named_as, Heard& heard) {
+  Question question;
+  question.what = "append with a key and a digest";
+  question.tag = tag;
+  question.append.reuses_key = tag != named_as;
+  Group group = group_of(no_producer, 0);
+  group.key = key_of(named_as);
+  group.checksum = digest_of(tag);
+  question.ask = [group, messages = messages_with(tag, messages_in_group)](
+                     Replica& replica, RequestId request) { replica.append(request, group, messages); };
+  ask(stage, at, std::move(question), heard);
+}
+
 void read(Stage& stage, NodeId at, Heard& heard) {
   Question question;
   question.what = "read";

@@ -22,6 +22,8 @@ void append(Stage& stage, NodeId at, ProducerId producer, Sequence sequence, Tag
 void append_as(Stage& stage, const std::string& client, NodeId at, ProducerId producer, Sequence sequence,
                Tag tag, Heard& heard);
 void append_keyed(Stage& stage, NodeId at, Tag tag, Heard& heard);  // the tag is its key
+// Appends the messages of `tag` with their digest, under the key of `named_as`.
+void append_with_digest(Stage& stage, NodeId at, Tag tag, Tag named_as, Heard& heard);
 void read(Stage& stage, NodeId at, Heard& heard);  // whatever was acknowledged before has to be in it
 void ask_to_remove(
     Stage& stage, NodeId at, NodeId member,

@@ -42,6 +42,7 @@ struct KeyedClient {
 };
 
 AppendKey key_of(Tag tag);
+std::uint32_t digest_of(Tag tag);
 
 class Clients {
  public:
