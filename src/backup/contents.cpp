@@ -62,18 +62,20 @@ Result<void> decode_archives(const nlohmann::json& array, std::vector<ArchiveFil
 // If the gap lacks messages of `messages`, the cluster has deleted all earlier ones, too.
 void close_gap(Contents& contents, const replication::Snapshot& snapshot) {
   contents.archives.back().snapshot_bytes = snapshot.state_bytes();
-  Offset first = snapshot.next_offset();
+  std::uint64_t messages = 0;
   for (const ArchiveFile& file : contents.archives) {
-    if (file.from >= contents.last) first -= file.messages;
+    if (file.from >= contents.last) messages += file.messages;
   }
-  if (first > contents.next_offset) contents.first_offset = first;
+  const state::OffsetGaps skipped = state::messages_gaps_in(snapshot.state.span());
+  const Offset first = skipped.go_back(snapshot.next_offset(), messages);
+  if (skipped.count(contents.next_offset, first) > 0) contents.first_offset = first;
 }
 
 }  // namespace
 
 void count_entry(Contents& contents, const Entry& entry) {
   contents.bytes += entry.encoded_bytes;
-  contents.next_offset += entry.message_count();
+  contents.next_offset += entry.offset_count();
   contents.version = std::max(contents.version, version_for_level(level_raised_by(entry.content)));
   contents.chain = add_to_chain(contents.chain, entry.sum);
   contents.last += 1;

@@ -189,7 +189,7 @@ Result<void> DamagedLog::follow_entries() {
                                                  " does not follow the ones before it");
     end_ms_ = entry ? entry->time_ms : 0;
     if (entry) {
-      counted += entry->message_count();
+      counted += entry->offset_count();
     } else {
       counted_from_ = index + 1;
       counted_before_gap = counted;

@@ -30,7 +30,7 @@ void UsedOffsets::note_end(PartitionId partition, Offset end) {
 
 void UsedOffsets::finish(const state::Topics& topics, std::uint64_t end_ms) {
   if (end_ms != 0) end_ms_ = end_ms;
-  for (const auto& [id, end] : topics.next_offsets()) note_end(id, end);
+  for (const auto& [id, end] : topics.ends_of_all()) note_end(id, end);
   for (auto& [id, use] : partitions_) use.end_ms = end_ms_;
   for (const auto& [name, topic] : topics.all()) last_topics_[name] = topic.partitions;
 }
@@ -56,7 +56,7 @@ Offset UsedOffsets::Use::next_offset(const SkipRule& rule, std::uint64_t epoch) 
 Result<std::vector<Offset>> UsedOffsets::skips_for(const state::Topics& kept, const SkipRule& rule,
                                                    std::uint64_t epoch) const {
   std::vector<Offset> skips;
-  for (const auto& [id, end] : kept.next_offsets()) {
+  for (const auto& [id, end] : kept.ends_of_all()) {
     const auto own = partitions_.find(id);
     Use use = own == partitions_.end() ? Use{.end_ms = end_ms_} : own->second;
     use.end = std::max(use.end, end);

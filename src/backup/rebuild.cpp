@@ -27,8 +27,8 @@ class Coverage {
     next_ = first_ = std::min(first_, end_);
   }
 
-  // The topic `messages` cannot have a gap, and aborted records would look committed without their marker. So such a
-  // partition loses all that precedes the gap, as if retention had deleted it.
+  // The topic `messages` can have only the gaps that the state records, and aborted records would look committed without
+  // their marker. So such a partition loses all that precedes the hole, as if retention had deleted it.
   void add(Offset first, Offset end) {
     if (const std::uint64_t lacking = partition_.gaps.count(next_, first); lacking > 0) {
       // A cut also hides the compacted copies before it.

@@ -121,13 +121,9 @@ class Restoration {
                        .id = identity.id,
                        .token = identity.token,
                        .address = address_before_start};
-    replication::set_dated_epoch(reset, identity.epoch);
-    // Only the resulting state is stored, and not the entry, so the skips need no higher level.
-    reset.skips = restored_.skips;
+    replication::set_dated_epoch(reset, identity.epoch, restored_.skips);
     add(reset);
     if (options.retention == TopicRetention::remove) remove_retentions();
-    if (revocations_.has_login() && state_.level() < state::login_revocations_level)
-      add(RaiseLevel{state::login_revocations_level});
     if (revocations_.count() > 0) apply(revocations_.as_entry(state_.applied() + 1, plan_.ballot, now_ms_));
     if (const EntryPtr moves = replication::entry_that_moves_places(state_, plan_.ballot, now_ms_))
       apply(moves);
@@ -160,8 +156,8 @@ class Restoration {
     restored_.cluster = state_.cluster();
     restored_.cut = std::move(archive->cut);
     restored_.expired_topics = std::move(archive->expired_topics);
-    restored_.first_offset = first_kept(state_.logs().messages(), restored_.cut);
-    restored_.next_offset = state_.next_offset();
+    restored_.next_offset = state_.end_before_reset(state_.logs().messages());
+    restored_.first_offset = std::min(first_kept(state_.logs().messages(), restored_.cut), restored_.next_offset);
     restored_.named_topics = state_.logs().all().size() - 1;
     restored_.later_revocations = revocations_.count();
     restored_.lost_revocations = revocations_.missing_from(state_.store().revoked());
@@ -211,10 +207,7 @@ class Restoration {
   void note_repeated_offsets(const state::Topics& later) {
     for (const auto& [name, topic] : later.all()) {
       const state::Topic* kept = state_.logs().find(name);
-      const bool repeats = topic.id == messages_log
-                               ? later.messages().next > state_.next_offset()
-                               : kept == nullptr || kept->partitions.size() < topic.partitions.size();
-      if (repeats) restored_.topics_that_repeat_offsets.push_back(name);
+      if (kept == nullptr || kept->partitions.size() < topic.partitions.size()) restored_.topics_that_repeat_offsets.push_back(name);
     }
   }
 

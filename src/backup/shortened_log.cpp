@@ -82,10 +82,6 @@ void LaterRevocations::add(const command::Revoke& revocation) {
   count_ += 1;
 }
 
-bool LaterRevocations::has_login() const {
-  return command::has_one_for_logins(std::as_bytes(std::span(commands_)));
-}
-
 EntryPtr LaterRevocations::as_entry(Index index, Ballot ballot, std::uint64_t time_ms) const {
   CommandGroup group;
   group.count = count_;

@@ -44,7 +44,6 @@ class LaterRevocations {
   // The commands of a gap are gone, so the snapshot after it has to tell what they revoked.
   void collect(const state::Revoked& later, const state::Revoked& restored);
   std::size_t count() const { return count_; }
-  bool has_login() const;
   // Returns the names of the later states that did not fit into `restored` beside those of the restore point.
   std::vector<std::string> missing_from(const state::Revoked& restored) const;
   EntryPtr as_entry(Index index, Ballot ballot, std::uint64_t time_ms) const;  // count() > 0

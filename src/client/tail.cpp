@@ -141,12 +141,13 @@ Result<std::optional<Tail::Step>> Tail::on_messages(const MemberConnection& memb
   on_progress();
   if (!next_) next_ = messages.offset;
   if (messages.count == 0) return std::nullopt;
-  if (messages.offset != *next_) {
+  // A greater offset follows the gap of a restore or a forced recovery (LG13).
+  if (messages.offset < *next_) {
     return failure(std::errc::protocol_error, member.address() + " sent offset " +
                                                   std::to_string(messages.offset) + " where " +
                                                   std::to_string(*next_) + " comes next");
   }
-  *next_ += messages.count;
+  next_ = messages.offset + messages.count;
   read_ += messages.count;
   const bool wants_more = events_.on_messages(messages);
   if (!wants_more || is_enough()) return Step::finished;

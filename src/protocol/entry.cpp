@@ -109,6 +109,11 @@ std::uint32_t Entry::message_count() const {
                          });
 }
 
+Offset Entry::offset_count() const {
+  const auto* reset = std::get_if<ResetCluster>(&content);
+  return reset != nullptr && reset->skips_in_messages() ? reset->skips.back() : message_count();
+}
+
 std::size_t messages_position(const Batch& batch) {
   return std::accumulate(
       batch.groups.begin(), batch.groups.end(), groups_at + (batch.step ? pass_step_bytes : 0),

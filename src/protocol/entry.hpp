@@ -166,9 +166,12 @@ struct ResetCluster {
   // The log is raised to this level first, unless it is 0. An entry of its own could be left in the former
   // cluster's log if the recovery is interrupted.
   std::uint32_t level = 0;
-  // Each partition but that of `messages` skips this many offsets, in the order of the partitions' ids (LG13). Without
-  // the list the epoch decides. A log with such a list needs level 9.
+  // Each partition skips this many offsets, in the order of the partitions' ids (LG13). Without the list the epoch
+  // decides. A log with such a list needs level 9. That of `messages` comes last, and only from the following level on.
   std::vector<Offset> skips = {};
+  static constexpr std::uint32_t messages_skip_level = 12;
+
+  bool skips_in_messages() const { return level >= messages_skip_level && !skips.empty(); }
   friend bool operator==(const ResetCluster&, const ResetCluster&) = default;
 };
 
@@ -234,6 +237,8 @@ struct Entry {
 
   // Returns how many messages the entry brings to the log `messages`. Groups of other parts do not count.
   std::uint32_t message_count() const;
+  // Returns how many offsets of `messages` the entry takes: those of its messages, or the gap of a forced recovery (LG13).
+  Offset offset_count() const;
 };
 
 using EntryPtr = std::shared_ptr<const Entry>;

@@ -152,8 +152,9 @@ void fields(Io& io, Is<ResetCluster> auto& reset) {
   io.last_number(reset.level);
   auto count = static_cast<std::uint32_t>(reset.skips.size());
   io.last_number(count);
-  io.require(count == 0 || (reset.level != 0 && count <= limits::parts_max));
-  if constexpr (Io::reads) reset.skips.resize(std::min<std::size_t>(count, limits::parts_max));
+  constexpr std::size_t skips_max = limits::parts_max + 1;
+  io.require(count == 0 || (reset.level != 0 && count <= skips_max));
+  if constexpr (Io::reads) reset.skips.resize(std::min<std::size_t>(count, skips_max));
   for (auto& skip : reset.skips) io.numbers(skip);
 }
 

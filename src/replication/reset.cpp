@@ -29,7 +29,7 @@ command::SetPlaces places_over_gap(const state::Reader& reader, const state::Tab
                             .places = {},
                             .terms = {.generation = reader.generation(), .is_share = reader.is_share()}};
   reader.visit_places([&](const state::Place& place) {
-    const state::Part* part = place.part == messages_part ? nullptr : after.logs().find(place.part);
+    const state::Part* part = after.logs().find(place.part);
     if (part != nullptr && place.next < part->next && place.next >= after.end_before_reset(*part))
       moving.places.push_back(
           {place.part, part->next,
@@ -92,7 +92,7 @@ std::uint64_t time_reached_by_counters(const state::Tables& tables, Revision rev
 
 void set_dated_epoch(ResetCluster& reset, std::uint64_t epoch, std::vector<Offset> skips) {
   reset.epoch = epoch;
-  reset.level = skips.empty() ? state::dated_epochs_level : state::offset_skips_level;
+  reset.level = skips.empty() ? state::dated_epochs_level : state::messages_gaps_level;
   reset.skips = std::move(skips);
 }
 

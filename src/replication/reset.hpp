@@ -25,9 +25,10 @@ Result<ResetCluster> reset_for(const StableState& log, NodeId self, const std::s
 // Returns the time after which a dated epoch begins above all these ids and revisions (state/epochs.hpp).
 std::uint64_t time_reached_by_counters(const state::Tables& tables, Revision revision);
 // reset_for() has no clock, and only counts the epoch up. The operator's commands then date it with this function.
+// `skips` is empty, or has an item for each of Topics::ends_of_all().
 void set_dated_epoch(ResetCluster& reset, std::uint64_t epoch, std::vector<Offset> skips = {});
 
-// Returns the entry that follows a reset and moves the places at the ends of named parts over the gap, or null if there are none
+// Returns the entry that follows a reset and moves the places at the ends of partitions over the gap, or null if there are none
 // (docs/internals/logs.md, LG13). `after` is the state behind the reset. The entry has ordinary commands, so a log means the same to
 // every release that can read it.
 EntryPtr entry_that_moves_places(const state::State& after, const Ballot& ballot, std::uint64_t now_ms);

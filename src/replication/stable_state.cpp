@@ -61,7 +61,7 @@ Result<void> StableState::replay(const Record& record) {
 
 Offset StableState::next_offset() const {
   Offset offset = decided_state_.next_offset();
-  for (const EntryPtr& entry : undecided_) offset += entry->message_count();
+  for (const EntryPtr& entry : undecided_) offset += entry->offset_count();
   return offset;
 }
 

@@ -34,6 +34,17 @@ tl::unexpected<Error> not_a_state(const char* why) {
   return failure(std::errc::bad_message, std::string("the encoded state cannot be read: ") + why);
 }
 
+// Reads what precedes the table of topics. Returns false if the state has no such table.
+bool decode_up_to_topics(FieldReader& in, Topics& topics) {
+  in.take<std::uint32_t>();  // version
+  const auto flags = in.take<std::uint32_t>();
+  in.take<std::uint64_t>();  // applied
+  topics.decode_messages(in.take<std::uint64_t>());
+  in.take<std::uint64_t>();  // epoch
+  in.take_view();            // cluster
+  return (flags & logs_flag) != 0 && ((flags & key_digests_flag) == 0 || topics.decode_messages_gaps(in));
+}
+
 }  // namespace
 
 // ---- members
@@ -175,6 +186,7 @@ void Tables::encode_front(FieldWriter& out) const {
   out.put(next_offset());
   out.put(epoch_);
   out.put(std::string_view(cluster_));
+  if (level_ >= messages_gaps_level) logs_.messages().gaps.encode(out);
   if (!has_logs()) return;
   logs_.encode(out);
   if (transactions_.was_ever_used()) logs_.encode_transaction_ends(out);
@@ -208,6 +220,7 @@ bool Tables::decode(FieldReader& in) {
   epoch_ = in.take<std::uint64_t>();
   cluster_ = in.take_text();
   const bool with_digests = (flags & key_digests_flag) != 0;
+  if (with_digests && !logs_.decode_messages_gaps(in)) return false;
   const bool with_logs = (flags & logs_flag) != 0;
   const bool with_transactions = (flags & transactions_flag) != 0;
   if (with_transactions && (flags & retention_flag) == 0) return false;
@@ -305,14 +318,14 @@ static_assert(limits::logs_max * (limits::log_name_bytes_max + 32) + limits::par
 
 NextOffsets next_offsets_in(std::span<const std::byte> encoded) {
   FieldReader in(encoded);
-  in.take<std::uint32_t>();  // version
-  if ((in.take<std::uint32_t>() & logs_flag) == 0) return {};
-  in.take<std::uint64_t>();  // applied
-  Logs logs;
-  logs.decode_messages(in.take<std::uint64_t>());
-  in.take<std::uint64_t>();  // epoch
-  in.take_view();            // cluster
-  return logs.decode(in) ? logs.next_offsets() : NextOffsets();
+  Topics topics;
+  return decode_up_to_topics(in, topics) && topics.decode(in) ? topics.next_offsets() : NextOffsets();
+}
+
+OffsetGaps messages_gaps_in(std::span<const std::byte> encoded) {
+  FieldReader in(encoded);
+  Topics topics;
+  return decode_up_to_topics(in, topics) ? topics.messages().gaps : OffsetGaps();
 }
 
 std::uint32_t level_in(std::span<const std::byte> encoded) {

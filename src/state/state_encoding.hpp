@@ -5,6 +5,7 @@
 //   u32 version, u32 flags (1: it was recovered, 2: it has keys, 4: it has a store, 8: producers have
 //              owners, 16: it has level 3, 32: level 4, 64: level 5, 128: it has had transactions, 256: level 6, 512: level 7,
 //              1024: level 8, 2048: level 9, 4096: level 12), u64 applied, u64 next offset, u64 epoch, text cluster
+//   the gaps of `messages`, only with flag 4096: u8 gaps, then each: u64 first offset, u64 end
 //   logs, only with flag 16: u64 offsets used by all parts, u64 bytes of `messages`, u32 next id of a part,
 //              u32 count of the logs beside `messages`, then each, ascending by name:
 //                text name, u64 id, u64 retain_ms, u32 parts, then each: u32 id, u64 first offset, u64 next offset, u64 bytes
@@ -76,6 +77,7 @@ Offset next_offset_in(
 // The same for the named parts. They stand within the first logs_front_bytes_max of the state.
 constexpr std::size_t logs_front_bytes_max = 1024 * 1024;
 NextOffsets next_offsets_in(std::span<const std::byte> encoded);
+OffsetGaps messages_gaps_in(std::span<const std::byte> encoded);
 // Returns the level of the encoded state, without decoding it.
 std::uint32_t level_in(std::span<const std::byte> encoded);
 Result<State> decode_state(std::span<const std::byte> bytes, ProducerLimits limits = {});

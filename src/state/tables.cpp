@@ -45,7 +45,8 @@ ProducerId Tables::id_at(Index index) const {
 }
 
 Offset Tables::end_before_reset(const Partition& partition) const {
-  return is_dated(epoch_) ? partition.gaps.lowest(partition.next) : partition.next - offsets_passed_over;
+  const bool knows_gap = is_dated(epoch_) || partition.id == messages_part;
+  return knows_gap ? partition.gaps.lowest(partition.next) : partition.next - offsets_passed_over;
 }
 
 void Tables::apply(Index index, const Entry& entry) {

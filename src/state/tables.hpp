@@ -58,6 +58,9 @@ constexpr std::uint32_t jobs_level = 10;
 constexpr std::uint32_t sparse_windows_level = 11;
 // At this level an idempotency key is remembered with a digest of its messages (P3).
 constexpr std::uint32_t key_digests_level = 12;
+// At the same level, restores and forced recoveries leave a gap in the topic `messages`, too (LG13).
+constexpr std::uint32_t messages_gaps_level = key_digests_level;
+static_assert(messages_gaps_level == ResetCluster::messages_skip_level);
 // This release understands all levels up to this one.
 constexpr std::uint32_t newest_level = key_digests_level;
 

@@ -44,6 +44,12 @@ NextOffsets Topics::next_offsets() const {
   return offsets;
 }
 
+NextOffsets Topics::ends_of_all() const {
+  NextOffsets ends = next_offsets();
+  ends.emplace_back(messages_part, messages_.next);
+  return ends;
+}
+
 bool Topics::has_room_for(std::size_t more_topics, std::size_t more_partitions) const {
   return by_name_.size() - 1 + more_topics <= limits::logs_max &&
          partitions_.size() + more_partitions <= limits::parts_max &&
@@ -133,7 +139,7 @@ bool Topics::may_skip(const ResetCluster& reset) const {
     return skip < offsets_end && end.second + skip < offsets_end;
   };
   return reset.skips.empty() ||
-         (is_dated(reset.epoch) && std::ranges::equal(next_offsets(), reset.skips, fits));
+         (is_dated(reset.epoch) && std::ranges::equal(reset.skips_in_messages() ? ends_of_all() : next_offsets(), reset.skips, fits));
 }
 
 void Topics::pass_over_lost_offsets(bool records_gaps, const ResetCluster& reset) {
@@ -141,8 +147,8 @@ void Topics::pass_over_lost_offsets(bool records_gaps, const ResetCluster& reset
   const std::size_t gaps_max = is_dated(epoch) ? OffsetGaps::gaps_max : OffsetGaps::undated_gaps_max;
   Offset highest = 0;
   auto skip = reset.skips.begin();
-  for (const auto& [id, next] : next_offsets()) {
-    Partition& partition = *partitions_.find(id);
+  for (const auto& [id, next] : reset.skips_in_messages() ? ends_of_all() : next_offsets()) {
+    Partition& partition = id == messages_part ? messages_ : *partitions_.find(id);
     partition.next =
         reset.skips.empty() ? offset_rate.raised(next, epoch, offsets_passed_over) : next + *skip++;
     if (records_gaps && partition.next > next) partition.gaps.add(next, partition.next, gaps_max);

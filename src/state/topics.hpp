@@ -67,6 +67,8 @@ class Topics {
   // Returns a number that grows whenever partitions are created or deleted.
   std::uint64_t partition_changes() const { return 2 * std::uint64_t{next_partition_} - partitions_.size(); }
   NextOffsets next_offsets() const;
+  // Returns the same list with `messages` at its end, which is the order of ResetCluster::skips.
+  NextOffsets ends_of_all() const;
   bool has_room_for(std::size_t more_topics, std::size_t more_partitions) const;
   // Returns how many offsets all partitions have used, including deleted partitions. This count gives all batches one order.
   std::uint64_t total() const { return total_; }
@@ -88,10 +90,11 @@ class Topics {
   // Lets Transactions keep its three fields of a partition. Returns null if the topic was deleted.
   Partition* find_for_transactions(PartitionId id) { return partitions_.find(id); }
 
-  // state_encoding.hpp has the format. Both decode functions are for a table that has only an empty `messages`.
+  // state_encoding.hpp has the format. The three decode functions are for a table that has only an empty `messages`.
   void encode(FieldWriter& out) const;
   void decode_messages(Offset next_offset) { total_ = messages_.next = next_offset; }
   bool decode(FieldReader& in);
+  bool decode_messages_gaps(FieldReader& in) { return messages_.gaps.decode(in, messages_.next); }
   // These two handle what configs_level adds to the table.
   void encode_additions(FieldWriter& out) const;
   bool decode_additions(FieldReader& in);

@@ -22,7 +22,7 @@ LogTail::LogTail(const Opening& opening, replication::BallotRuns ballots)
 void LogTail::append(const Entry& entry) {
   ballots_.append(entry.ballot);
   undecided_.push_back(next_offset_);
-  next_offset_ += entry.message_count();
+  next_offset_ += entry.offset_count();
 }
 
 void LogTail::apply(const replication::Record& record) {

@@ -50,9 +50,9 @@ std::string why_no_recovery(const Options& options, const std::string& plan, con
 std::string line_about_skips(const state::Topics& topics, const std::vector<Offset>& skips) {
   if (skips.empty()) return "";
   const auto [least, most] = std::ranges::minmax_element(skips);
-  const std::string text = "each partition, except that of `messages`, skips " + std::to_string(*least);
+  const std::string text = "each partition skips " + std::to_string(*least);
   if (*least == *most) return text + " offsets\n";
-  const PartitionId busiest = topics.next_offsets().at(static_cast<std::size_t>(most - skips.begin())).first;
+  const PartitionId busiest = topics.ends_of_all().at(static_cast<std::size_t>(most - skips.begin())).first;
   return text + " to " + std::to_string(*most) + " offsets, the most in " +
          topics.find(topics.find(busiest)->topic_id)->name + "\n";
 }
@@ -62,11 +62,12 @@ std::string advice_for_applications(const state::Topics& topics, const std::vect
       "\nwhat applications must do before the node starts:\n"
       "  - stop every client that uses locks or elections, or a lock may get two holders\n"
       "  - stop those that cache keys or schemas, and start them again afterwards\n";
-  if (topics.named_partitions() == 0) return text;
-  text +=
+  if (topics.named_partitions() > 0)
+    text +=
       "  - stop those that use transactions or write their results to topics, so that they repeat what was "
       "lost\n"
-      "  - stop Kafka Streams applications, and delete their state directories, or they count twice\n"
+      "  - stop Kafka Streams applications, and delete their state directories, or they count twice\n";
+  text +=
       "  - check other state that is newer than this data, such as Flink's checkpoints or a sink's database\n"
       "  - reset a consumer that stores its own offsets if it has read beyond the skipped ones "
       "(--skip-offsets), or it\n"

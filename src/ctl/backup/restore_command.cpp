@@ -88,9 +88,9 @@ std::string what_was_restored(const Options& options, const backup::Contents& co
   if (restored.named_topics == 0) {
     text += ", with " + messages_in_words(restored.first_offset, restored.next_offset) + "\n";
   } else {
-    text += "\n" + table_of_backed_up_topics(restored.state.logs(), restored.cut) +
-            line_about_skips(restored.state.logs(), restored.skips);
+    text += "\n" + table_of_backed_up_topics(restored.state.logs(), restored.cut);
   }
+  text += line_about_skips(restored.state.logs(), restored.skips);
   if (contents.complete_to_ms == 0)
     text += "more is missing: the first run of this backup has not finished\n";
   if (options.log_limit.offset || options.log_limit.time_ms)

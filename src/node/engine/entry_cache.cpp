@@ -94,9 +94,15 @@ std::optional<Index> EntryCache::next_entry(PartId part, Offset offset, Index fr
     const auto least = offset_of(std::max(from, offsets_first_));
     if (!least) return {};
     offset = std::max(offset, *least);
-    const auto found = bringing(offset);
-    if (!found || offset >= found->second + at(found->first)->message_count()) return {};
-    return found->first;
+    while (const auto found = bringing(offset)) {
+      const Entry& entry = *at(found->first);
+      const Offset next = found->second + entry.offset_count();
+      if (offset >= next) break;
+      if (entry.message_count() > 0) return found->first;
+      // The entry of a forced recovery takes offsets without any message (LG13).
+      offset = next;
+    }
+    return {};
   }
   const auto found = parts_.find(txn::partition_of(part));
   if (found == parts_.end()) return {};

@@ -1,5 +1,7 @@
 #include "node/reading/tail_adapter.hpp"
 
+#include <algorithm>
+#include <iterator>
 #include <string>
 #include <string_view>
 #include <variant>
@@ -7,6 +9,7 @@
 
 #include "node/reading/log_session.hpp"
 #include "protocol/codec.hpp"
+#include "protocol/entry_fields.hpp"
 #include "protocol/limits.hpp"
 #include "protocol/topic_message.hpp"
 #include "protocol/topic_name.hpp"
@@ -19,6 +22,27 @@ static_assert(limits::messages_answer_count_max * 14 + 1024 < limits::header_lin
 
 TextMessage text_of(const Stamp& stamp, const TopicMessage& message) {
   return {stamp.offset, std::string(message.value.value_or(""))};
+}
+
+// Removes and returns the runs that precede the first gap. Returns no run if there is no gap.
+LogMessages take_runs_before_gap(LogMessages& messages) {
+  LogMessages front;
+  std::vector<MessageRun>& runs = messages.runs;
+  const auto last = std::ranges::adjacent_find(
+      runs, [](const MessageRun& run, const MessageRun& next) { return run.offset + run.count != next.offset; });
+  if (last == runs.end()) return front;
+  front.runs.assign(runs.begin(), std::next(last));
+  runs.erase(runs.begin(), std::next(last));
+  std::uint64_t count = 0;
+  for (const MessageRun& run : front.runs) count += run.count;
+  for (const Bytes& chunk : std::exchange(messages.body, {})) {
+    FieldReader in(chunk.span());
+    for (; count > 0 && in.left() > 0; --count) in.take_long_view();
+    const std::size_t taken = chunk.size() - in.left();
+    if (taken > 0) front.body.push_back(chunk.slice(0, taken));
+    if (in.left() > 0) messages.body.push_back(chunk.slice(taken, in.left()));
+  }
+  return front;
 }
 
 }  // namespace
@@ -57,8 +81,12 @@ void TailAdapter::add_place(const ReadPlace& place) {
   client_->add(Packet(std::move(empty)));
 }
 
-// The runs have one form, and follow one another, because `messages` has no gaps (LG13).
+// The runs have one form. A packet has consecutive offsets, so a gap (LG13) begins another one.
 void TailAdapter::add_messages(LogMessages&& messages) {
+  if (LogMessages front = take_runs_before_gap(messages); !front.runs.empty()) {
+    add_messages(std::move(front));
+    return add_messages(std::move(messages));
+  }
   Messages piece;
   piece.offset = messages.runs.front().offset;
   piece.is_detailed = messages.runs.front().is_detailed;

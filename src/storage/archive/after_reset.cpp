@@ -43,8 +43,8 @@ Result<void> end_archive_at(Index end, Archive& archive, Manifest& manifest, std
 
 void lower_cut(Cut& cut, const state::Tables& after) {
   cut.index = std::min(cut.index, after.applied());
-  std::map<PartitionId, Offset> ends{{messages_part, after.next_offset()}};
-  for (const auto& [id, next] : after.logs().next_offsets()) {
+  std::map<PartitionId, Offset> ends;
+  for (const auto& [id, next] : after.logs().ends_of_all()) {
     const state::Partition& partition = *after.logs().find(id);
     ends[id] = after.end_before_reset(partition);
     for (const state::Generation& copy : {partition.new_copy, partition.old_copy}) {

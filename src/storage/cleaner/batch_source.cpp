@@ -25,7 +25,10 @@ Ballots ballots_between(const Ballots& ballots, Index from, Index to) {
 
 void append_batches_of(Index index, const Entry& entry, Offset& offset, std::vector<StoredBatch>& batches) {
   const auto* batch = std::get_if<Batch>(&entry.content);
-  if (batch == nullptr) return;
+  if (batch == nullptr) {
+    offset += entry.offset_count();
+    return;
+  }
   PieceCutter cutter(entry.encoded);
   std::size_t position = messages_position(*batch);
   for (const Group& group : batch->groups) {
@@ -164,7 +167,7 @@ Result<bool> BatchSource::scan(const SegmentPlace& segment, Index from) {
   }
   for (const EntryPtr& entry : read->entries) {
     scan_.tally.add(++scan_.position, *entry, read->offset);
-    read->offset += entry->message_count();
+    read->offset += entry->offset_count();
   }
   if (scan_.position + 1 < segment.live_end) return false;
   save(segment.header, std::exchange(scan_, {}).tally.usage());

@@ -117,7 +117,7 @@ Result<EntryReader::Place> EntryReader::find(Offset offset, Index end) {
   run->end = std::min(run->end, end);
   std::optional<Place> found;
   const auto done = visit(*run, run->point.index, [&](const Place& place, const EntryPtr& entry) {
-    if (offset < place.offset + entry->message_count()) found = place;
+    if (offset < place.offset + entry->offset_count()) found = place;
     return !found;
   });
   if (!done) return tl::unexpected(done.error());
@@ -171,7 +171,7 @@ Result<void> EntryReader::visit(const Run& run, Index needed, const Visit& visit
   Place place{.index = run.point.index, .offset = run.point.offset};
   const auto pass = [&](const EntryPtr& entry) {
     if (!visit(place, entry)) return false;
-    place.offset += entry->message_count();
+    place.offset += entry->offset_count();
     ++place.index;
     return true;
   };

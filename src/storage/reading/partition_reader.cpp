@@ -297,11 +297,14 @@ Result<void> PartitionReader::Read::aim_at_messages(Cursor& cursor) {
       shares_messages_ = is_worth_sharing(messages_);
       for (const EntryPtr& entry : messages_.entries) read_bytes_ += entry->encoded_bytes;
     }
-    const Offset next = messages_.offset + messages_.entries[next_of_messages_]->message_count();
-    if (next > want.offset) {
+    const Entry& entry = *messages_.entries[next_of_messages_];
+    const Offset next = messages_.offset + entry.offset_count();
+    if (next > want.offset && entry.message_count() > 0) {
       aimed_.push({messages_.first + next_of_messages_, 0, &cursor});
       break;
     }
+    // The entry of a forced recovery takes offsets without any message (LG13).
+    want.offset = std::clamp(next, want.offset, want.until);
     messages_.offset = next;
     ++next_of_messages_;
   }

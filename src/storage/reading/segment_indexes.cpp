@@ -179,7 +179,7 @@ Result<SegmentIndex> SegmentIndexes::rebuild(const SegmentPlace& place) {
                     .offset = next_offset,
                     .time_ms = latest_ms});
       index.parts().append(record.index(), **entry, record.position);
-      next_offset += (*entry)->message_count();
+      next_offset += (*entry)->offset_count();
     } else if (record.header.kind == RecordKind::truncate) {
       next_offset = record.next_offset_after_truncation();
       index.truncate(record.index());

@@ -120,7 +120,7 @@ Result<void> check_archive(Folder& folder, StorageId log, const std::function<vo
 }
 
 // Visits the file's messages from `from` on, and returns the offset after them, or `to` if `visit` wants no more.
-Result<Offset> visit_packed(PackedReader reader, Offset from, Offset to, const VisitEntry& visit) {
+Result<Offset> visit_packed(PackedReader reader, const state::OffsetGaps& gaps, Offset from, Offset to, const VisitEntry& visit) {
   if (const auto usage = reader.usage()) {
     const UsageLine* line = usage->find(messages_part);
     if (line == nullptr || from < line->first || from >= line->next) return from;
@@ -136,7 +136,7 @@ Result<Offset> visit_packed(PackedReader reader, Offset from, Offset to, const V
                               .bytes = static_cast<std::uint32_t>(stored.bytes.size()),
                               .is_record_batch = stored.is_record_batch});
       const EntryPtr entry = make_entry(stored.index, {}, stored.time_ms, std::move(batch), {stored.bytes});
-      from = stored.next();
+      from = gaps.highest(stored.next());
       if (!visit(stored.offset, *entry) || from >= to) return to;
     }
   }
@@ -282,10 +282,12 @@ Result<void> check_log(Folder& folder, const std::function<void(double)>& progre
 Result<void> visit_messages(Folder& folder, const Inspection& inspection, Offset from, Offset to,
                             const VisitEntry& visit) {
   const LogReading& reading = *inspection.reading;
+  const state::OffsetGaps& gaps = reading.state.decided_state().logs().messages().gaps;
+  from = gaps.highest(from);
   const Offset archived_to = std::min(to, reading.map->base().next_offset);
   if (inspection.archive && from < archived_to) {
     for (const PackedFile& file : inspection.archive->files) {
-      const auto next = visit_packed(PackedReader(folder, file), from, to, visit);
+      const auto next = visit_packed(PackedReader(folder, file), gaps, from, to, visit);
       if (!next) return tl::unexpected(next.error());
       from = *next;
       if (from >= archived_to) break;
@@ -305,7 +307,7 @@ Result<void> visit_messages(Folder& folder, const Inspection& inspection, Offset
     Offset offset = found->offset;
     for (const EntryPtr& entry : found->entries) {
       if (offset < to && entry->message_count() > 0 && !visit(offset, *entry)) return {};
-      offset += entry->message_count();
+      offset += entry->offset_count();
     }
     from = offset;
   }

@@ -11,7 +11,8 @@ Entry without_bytes(const Entry& entry) {
   kept.ballot = entry.ballot;
   kept.time_ms = entry.time_ms;
   kept.encoded_bytes = entry.encoded_bytes;
-  if (const auto* batch = std::get_if<Batch>(&entry.content)) kept.content = *batch;
+  if (std::holds_alternative<Batch>(entry.content) || std::holds_alternative<ResetCluster>(entry.content))
+    kept.content = entry.content;
   return kept;
 }
 
@@ -34,7 +35,7 @@ void UnplacedEntries::add(Index index, const Entry& entry, std::uint64_t positio
 void UnplacedEntries::place(LogMap& map, Offset next_offset) {
   const Offset messages =
       std::accumulate(entries_.begin(), entries_.end(), Offset{0},
-                      [](Offset sum, const Unplaced& one) { return sum + one.entry.message_count(); });
+                      [](Offset sum, const Unplaced& one) { return sum + one.entry.offset_count(); });
   map.place_next(next_offset - messages);
   for (const Unplaced& one : entries_) map.append(one.index, one.entry, one.position);
   clear();

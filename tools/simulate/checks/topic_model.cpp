@@ -59,6 +59,9 @@ void TopicModel::skip_lost_offsets(const ResetCluster& reset) {
     total_ = epoch.is_dated() ? std::max(total_, next) : total_ + next - partition.next;
     partition.next = next;
   }
+  if (at == reset.skips.size()) return;
+  partitions_.at(messages_part).next += reset.skips.at(at);
+  total_ = std::max(total_, next_of_messages());
 }
 
 void TopicModel::follow(const PassStep& step) {

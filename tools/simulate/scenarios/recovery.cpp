@@ -231,6 +231,29 @@ void producers_of_the_former_cluster_get_true_answers(const Life& life) {
   next.cluster.check_all_answered();
 }
 
+// A consumer of `messages` has read what the survivor lacks, and goes on from there in the new cluster.
+void no_offset_of_the_default_topic_is_given_again(const Life& life) {
+  Shape shape = shape_of(life, 3);
+  shape.recovers_by_default = true;
+  Stage former(shape);
+  const NodeId survivor = former.other_than(former.steady_leader());
+  former.cluster.crash(survivor);
+  former.expect_progress(10);
+  former.cluster.run_for(rounds(10));
+  for (const NodeId id : former.others(survivor)) former.cluster.crash(id);
+  former.clients.stop();
+  const Offset read_upto = former.cluster.history().batches_of(messages_part).back().next();
+  Stage next(former, survivor);
+  const History& history = next.cluster.history();
+  const std::size_t kept = history.batches_of(messages_part).size();
+  next.expect(kept < former.cluster.history().batches_of(messages_part).size(), "messages are lost");
+  next.add_producers();
+  next.wait_until([&] { return history.batches_of(messages_part).size() > kept; }, 40, "a message is stored");
+  next.expect(history.batches_of(messages_part)[kept].offset >= read_upto, "the consumer misses no new message");
+  join_and_catch_up(next);
+  next.expect_progress(10);
+}
+
 // Registered in the former cluster after the survivor stopped, at the indexes that the new one gives out anew.
 void no_producer_id_is_given_again(const Life& life) {
   Stage former(shape_of(life, 3), false);
@@ -396,6 +419,7 @@ std::vector<Scenario> recovery_scenarios() {
        a_majority_goes_on_beside_one_that_was_forced},
       {"lost-appends", "F2", "producers of the former cluster get true answers",
        producers_of_the_former_cluster_get_true_answers},
+      {"lost-offsets", "LG13", "no offset of the default topic is given again", no_offset_of_the_default_topic_is_given_again},
       {"producer-epoch", "F1", "no producer id is given again", no_producer_id_is_given_again},
       {"removed-survivor", "F1", "who is being removed is no survivor", who_is_being_removed_is_no_survivor},
       {"recovered-again", "F1", "a recovered cluster can be recovered again",

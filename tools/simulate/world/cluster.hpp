@@ -74,6 +74,8 @@ struct Shape {
   std::uint64_t segment_bytes = 0;  // of logs in the real format (ByteDisk); 0: disks without bytes
   // Machines with files take these in turn, by their ids. Without any, each disk draws its own.
   std::vector<storage::Retention> retentions;
+  // Otherwise the seed decides which release makes a forced recovery, and how many offsets it skips.
+  bool recovers_by_default = false;
 };
 
 struct SyncTime {  // of one disk sync, in units

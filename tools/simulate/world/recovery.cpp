@@ -30,7 +30,7 @@ std::map<PartId, Offset> firsts_after_cleaning(const History& former, Index clea
 // Otherwise the command waits until its clock has passed the survivor's counters.
 std::uint64_t epoch_after_recovery(const Shape& former, const replication::StableState& log, Ticks now) {
   constexpr std::array<std::uint64_t, 5> undated_recoveries = {0, 1, 0, 2, 0};
-  if (former.identity.epoch < undated_recoveries.at(former.life.seed % undated_recoveries.size()))
+  if (!former.recovers_by_default && former.identity.epoch < undated_recoveries.at(former.life.seed % undated_recoveries.size()))
     return former.identity.epoch + 1;
   constexpr std::uint64_t year_2027_ms = 1'798'761'600'000;
   const std::uint64_t reached_ms = replication::time_reached_by_counters(
@@ -38,12 +38,18 @@ std::uint64_t epoch_after_recovery(const Shape& former, const replication::Stabl
   return std::max<std::uint64_t>(year_2027_ms + now, reached_ms + 1);
 }
 
-// In a third of the runs the offsets follow the clock, as in older logs. Otherwise each partition has its own skip.
-std::vector<Offset> skips_in_recovery(const Shape& former, const replication::StableState& log) {
-  if (former.life.seed % 3 == 0) return {};
-  std::vector<Offset> skips(replication::tail_state_of(log).logs().named_partitions());
-  for (std::size_t at = 0; at < skips.size(); ++at) skips[at] = (former.life.seed + at) % 4 * 1'000'003;
-  return skips;
+// In a third of the runs the offsets follow the clock, as in older logs. Otherwise each partition has its own skip, which
+// `messages` lacks in the logs of some releases.
+void set_epoch_and_skips(ResetCluster& reset, std::uint64_t epoch, const Shape& former, const replication::StableState& log) {
+  const std::uint64_t seed = former.life.seed;
+  std::vector<Offset> skips(replication::tail_state_of(log).logs().ends_of_all().size(), 1'000'000);
+  if (former.recovers_by_default) return replication::set_dated_epoch(reset, epoch, std::move(skips));
+  if (seed % 3 == 0) return replication::set_dated_epoch(reset, epoch);
+  for (std::size_t at = 0; at < skips.size(); ++at) skips[at] = (seed + at) % 4 * 1'000'003;
+  replication::set_dated_epoch(reset, epoch, std::move(skips));
+  if (seed % 7 >= 2) return;
+  reset.skips.pop_back();
+  reset.level = reset.skips.empty() ? state::dated_epochs_level : state::offset_skips_level;
 }
 
 }  // namespace
@@ -75,8 +81,7 @@ Cluster::Cluster(Cluster& former, NodeId survivor)
                                       shape.identity.cluster, old.bytes && old.bytes->has_file(".manifest"));
   if (!reset) former.fail("F1: " + reset.error().what);
   if (state::is_dated(shape.identity.epoch))
-    replication::set_dated_epoch(*reset, shape.identity.epoch,
-                                 skips_in_recovery(former.shape, disk.stable()));
+    set_epoch_and_skips(*reset, shape.identity.epoch, former.shape, disk.stable());
   const Index cleaned_at = old.bytes ? old.bytes->stored_cleaned_at() : 0;
   // In this case the operator's command warns of missing messages.
   const bool is_cleaned_beyond_log = cleaned_at > disk.stable().last();
