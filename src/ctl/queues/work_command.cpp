@@ -52,6 +52,11 @@ class JobWorker {
     transport::start_coroutine(io_.get_executor(), watch_signals());
     transport::start_coroutine(io_.get_executor(), take_jobs());
     io_.run();
+    // The handlers go with this object, and one more Ctrl-C would then replace the status by that of the signal.
+    sigset_t stopping;
+    ::sigemptyset(&stopping);
+    for (const int signal : {SIGINT, SIGTERM}) ::sigaddset(&stopping, signal);
+    ::pthread_sigmask(SIG_BLOCK, &stopping, nullptr);
     return status_;
   }
 

@@ -85,7 +85,10 @@ class QueueCommands(WorkTest, SharedClusterTest):
         self.put("job")
         worker = self.start_worker(self.leader, "ps -o pgid= $$ >>out; exec sleep 600")
         self.assertNotEqual(os.getpgid(worker.pid), int(self.lines(1)[0]))
-        until(lambda: worker.send_signal(signal.SIGINT) or worker.poll() == 0, "the worker has exited")
+        # Some of these signals arrive while the worker exits, and must not change its status.
+        until(lambda: worker.send_signal(signal.SIGINT) or worker.poll() is not None, "the worker has exited",
+              poll_s=0.0002)
+        self.assertEqual(0, worker.returncode)
 
     def test_the_status_of_the_command_is_the_verdict(self) -> None:
         self.ctl("queue", self.name, *NO_BACKOFF, "--config", "share.delivery.count.limit=2")
