@@ -22,7 +22,8 @@ add_executable(bellwetherctl
   disk/vouch_command.cpp
   jobs/guard.cpp jobs/guard_process.cpp jobs/held_key.cpp jobs/jobs_command.cpp jobs/lock_command.cpp jobs/locks.cpp jobs/memory.cpp
   jobs/process_tree.cpp jobs/signals.cpp
-  keys/delete_command.cpp keys/import_command.cpp keys/key_lines.cpp keys/put_command.cpp keys/store_commands.cpp keys/watch_key_command.cpp
+  keys/delete_command.cpp keys/import_command.cpp keys/key_lines.cpp keys/put_command.cpp keys/revision_skip.cpp
+  keys/store_commands.cpp keys/watch_key_command.cpp
   queues/job_guard.cpp queues/redrive_claim.cpp queues/worker_group.cpp
   queues/job_process.cpp queues/queue_command.cpp queues/queue_options.cpp queues/redrive_command.cpp queues/work_command.cpp
   schemas/connections.cpp schemas/copy_command.cpp

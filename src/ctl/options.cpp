@@ -261,6 +261,11 @@ settings::Command define_import(Options& options) {
        .help = "the keys come from export, consul kv export or etcdctl get -w json (default: recognized)",
        .reader = settings::into_choice(options.key_format, {"bellwether", "consul", "etcd"}),
        .excludes = {"--topic"}});
+  imported.flags.push_back(
+      {.names = "--keep-revision",
+       .help = "do not move the store's revision beyond etcd's, if no watcher or fencing token moves along",
+       .reader = settings::into_switch(options.keeps_revision),
+       .excludes = {"--topic", "--registry"}});
   imported.flags.push_back({.names = "--dry-run",
                             .help = "count the keys or schemas that would be stored, but change nothing",
                             .reader = settings::into_switch(options.log.dry_run),

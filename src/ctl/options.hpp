@@ -208,6 +208,7 @@ struct Options {
 
   std::optional<std::string> restore_as;
   std::string key_format;               // import
+  bool keeps_revision = false;          // import
   std::optional<std::string> registry;  // import, export
 
   std::string secret_file;  // secret

@@ -135,6 +135,12 @@ void fields(auto& io, Is<Compact> auto& compact) {
   if constexpr (std::remove_reference_t<decltype(io)>::reads) compact.cause = Compact::Cause{cause};
 }
 
+// JavaScript and jq read numbers as doubles.
+void fields(auto& io, Is<SkipRevisions> auto& skip) {
+  io.numbers(skip.to);
+  io.require(skip.to < Revision{1} << 53);
+}
+
 // An older leader refuses the option for logins. Without it, that leader would append a command which the
 // releases apply differently (LI10).
 void fields(auto& io, Is<Revoke> auto& revoke) {
@@ -209,7 +215,7 @@ constexpr std::uint8_t compact_kind = kind_of<Compact>();
 constexpr std::uint8_t revoke_kind = kind_of<Revoke>();
 // The kinds are stored, so the order of the variant must not change.
 static_assert(compact_kind == 5 && revoke_kind == 6 && first_kind_for_consumer_groups == 7 &&
-              kind_of<ConfigureGroup>() == 12);
+              kind_of<ConfigureGroup>() == 12 && kind_of<SkipRevisions>() == 13);
 
 constexpr std::uint8_t command_version = 1;
 constexpr std::size_t usual_bytes = 200;  // of a command
@@ -278,7 +284,15 @@ std::optional<std::vector<Command>> read(std::span<const std::byte> bytes, std::
 
 bool has_one_for_readers(std::span<const std::byte> bytes) {
   for (FieldReader in(bytes); in.left() > 0;) {
-    if (take_encoded_command(in).kind >= first_kind_for_consumer_groups) return true;
+    const std::uint8_t kind = take_encoded_command(in).kind;
+    if (kind >= first_kind_for_consumer_groups && kind <= kind_of<ConfigureGroup>()) return true;
+  }
+  return false;
+}
+
+bool has_one_that_skips(std::span<const std::byte> bytes) {
+  for (FieldReader in(bytes); in.left() > 0;) {
+    if (take_encoded_command(in).kind == kind_of<SkipRevisions>()) return true;
   }
   return false;
 }

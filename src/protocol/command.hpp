@@ -16,6 +16,7 @@
 //  10 store assignment  string group, fence, u32 generation, u32 members, string protocol_type, long string bytes
 //  11 forget partitions u32 partitions, a u32 each
 //  12 configure group   string group, string edits
+//  13 skip revisions    u64 revision
 // A fence is u8 options (1: it has a generation, 2: an epoch, 4: is_share), [u32 generation,] [u32 epoch].
 // Operations are a u32 count, and each of them a u8 kind, then
 //   1 put           string key, u8 options, [long string value,] [u64 flags,] [u64 expected revision,] [u64 lease]
@@ -302,8 +303,16 @@ struct ConfigureGroup {
   friend bool operator==(const ConfigureGroup&, const ConfigureGroup&) = default;
 };
 
+// Raises the store's revision to this one, unless it is higher. An import does that for the watchers and the fencing tokens of
+// the source (KV18). The command needs state::revision_skips_level.
+struct SkipRevisions {
+  Revision to = 0;
+
+  friend bool operator==(const SkipRevisions&, const SkipRevisions&) = default;
+};
+
 using Command = std::variant<Transaction, Open, End, Lift, Compact, Revoke, CommitOffsets, DeleteOffsets,
-                             DeleteGroup, StoreAssignment, ForgetPartitions, ConfigureGroup>;
+                             DeleteGroup, StoreAssignment, ForgetPartitions, ConfigureGroup, SkipRevisions>;
 
 // Appends the command's bytes.
 void write(std::string& bytes, const Command& command);
@@ -320,6 +329,8 @@ bool has_one_for_readers(std::span<const std::byte> bytes);
 bool has_one_for_share_groups(std::span<const std::byte> bytes);
 // Returns true if one of these valid commands sets a group config that Kafka lacks.
 bool has_one_for_jobs(std::span<const std::byte> bytes);
+// Returns true if one of these valid commands skips revisions.
+bool has_one_that_skips(std::span<const std::byte> bytes);
 // Returns the greatest cause among the compactions in these valid commands, or nullopt if there is no compaction.
 std::optional<Compact::Cause> compaction_in(std::span<const std::byte> bytes);
 

@@ -99,6 +99,7 @@ struct Missing {
   Text operator()(const command::End&) const { return std::nullopt; }  // see sessions_used()
   Text operator()(const command::Lift&) const { return (*this)(Right::member); }
   Text operator()(const command::Compact&) const { return (*this)(Right::operate); }
+  Text operator()(const command::SkipRevisions& /*skip*/) const { return (*this)(Right::operate); }
   Text operator()(const command::Revoke&) const { return (*this)(Right::operate); }
   // refuse_partitions() checks the topics that these four commands touch.
   Text operator()(const command::CommitOffsets&) const { return (*this)(Right::read); }
@@ -154,7 +155,9 @@ std::optional<ErrorAnswer> refuse_run_for(const Grant* grant, const RunRequest& 
   constexpr std::size_t bytes_max = 2 * command::program_value_bytes_max;
   const bool is_small = run.count == 1 && run.traces.size() <= 1 && run.commands.size() <= bytes_max;
   const auto commands = is_small ? command::read(run.commands.span(), 1) : std::nullopt;
-  if (commands && command::is_program_write(commands->front())) return refuse_for(grant, commands->front());
+  if (commands && (command::is_program_write(commands->front()) ||
+                   std::holds_alternative<command::SkipRevisions>(commands->front())))
+    return refuse_for(grant, commands->front());
   return denial("a token may run one put or deletion of one key, and only a member other commands",
                 "change the store by HTTP or gRPC");
 }

@@ -35,6 +35,7 @@ class CommandCost {
   void count(const command::End& end);
   void count(const command::Lift&) { sum_.records += records_per_change; }
   void count(const command::Compact& compaction);
+  void count(const command::SkipRevisions& /*skip*/) { ++sum_.records; }
   void count(const command::Revoke&);
   void count(const command::CommitOffsets& setting);
   void count(const command::DeleteOffsets& removal);

@@ -225,6 +225,11 @@ Outcome Store::run(const command::Compact& compaction, std::vector<Event>& event
   return {};
 }
 
+Outcome Store::run(const command::SkipRevisions& skip, std::vector<Event>& /*events*/) {
+  revision_ = std::max(revision_, skip.to);
+  return {};
+}
+
 Outcome Store::run(const command::Revoke& revocation, std::vector<Event>& events) {
   Outcome outcome;
   if (!revoked_.add(revocation)) {

@@ -106,6 +106,7 @@ class Store {
   Outcome run(const command::End& end, std::vector<Event>& events);
   Outcome run(const command::Lift& lift, std::vector<Event>& events);
   Outcome run(const command::Compact& compact, std::vector<Event>& events);
+  Outcome run(const command::SkipRevisions& skip, std::vector<Event>& events);
   Outcome run(const command::Revoke& revocation, std::vector<Event>& events);
   template <typename ForConsumerGroups>
   Outcome run(const ForConsumerGroups& command, std::vector<Event>& events);

@@ -61,6 +61,8 @@ constexpr std::uint32_t key_digests_level = 12;
 // At the same level, restores and forced recoveries leave a gap in the topic `messages`, too (LG13).
 constexpr std::uint32_t messages_gaps_level = key_digests_level;
 static_assert(messages_gaps_level == ResetCluster::messages_skip_level);
+// The same level allows the command that skips revisions (KV18).
+constexpr std::uint32_t revision_skips_level = key_digests_level;
 // This release understands all levels up to this one.
 constexpr std::uint32_t newest_level = key_digests_level;
 

@@ -23,6 +23,7 @@
 #include "ctl/http_calls.hpp"
 #include "ctl/input.hpp"
 #include "ctl/keys/key_lines.hpp"
+#include "ctl/keys/revision_skip.hpp"
 #include "protocol/key_record.hpp"
 
 namespace bellwether::ctl {
@@ -351,6 +352,12 @@ int run_import(const Options& options) {
   if (const auto fits = check_store_space(options, file->keys); !fits) {
     if (!options.yes) return not_done(fits.error().what + ". Nothing was stored");
     warn(fits.error().what);
+  }
+  if (!options.log.dry_run && !options.keeps_revision) {
+    if (const auto skipped = skip_revisions_of(*file, options); !skipped)
+      return not_done(skipped.error().what +
+                      ". Nothing was stored. With --keep-revision, restart all watchers after the import, or "
+                      "they miss changes");
   }
   return Import(options).run(file->keys);
 }

@@ -9,6 +9,7 @@
 
 #include "base/base64.hpp"
 #include "base/json_bounds.hpp"
+#include "base/parse_integer.hpp"
 #include "base/printable.hpp"
 #include "json_input/json_fields.hpp"
 
@@ -39,8 +40,16 @@ bool is_too_complex(std::string_view text) {
                           .fields_max = 64}) != JsonExcess::none;
 }
 
+// etcdctl prints a revision as a number, and etcd's gateway as a text.
+void note_revision(const InputJson& object, const char* name, KeyFile& file) {
+  const auto field = object.find(name);
+  if (field == object.end()) return;
+  const std::string digits = field->is_string() ? field->get<std::string>() : field->dump();
+  file.revision = std::max(file.revision, parse_integer<std::uint64_t>(digits).value_or(0));
+}
+
 // Splits a sequence of JSON values into entries. Consul prints a list of them, and etcd an object around a list.
-Result<KeyEntries> entries_of(std::string_view text, std::vector<std::string>& warnings) {
+Result<KeyEntries> entries_of(std::string_view text, KeyFile& file) {
   KeyEntries entries;
   std::istringstream in{std::string(text)};
   std::size_t counted = 0;
@@ -70,7 +79,9 @@ Result<KeyEntries> entries_of(std::string_view text, std::vector<std::string>& w
                    R"(: it is not JSON like {"key":"app/limit","value":"5"})" + detail);
     }
     if (value.contains("header") || value.contains("kvs")) {
-      if (value["more"] == true) warnings.emplace_back("etcd has more keys than etcdctl --limit has printed");
+      if (value["more"] == true)
+        file.warnings.emplace_back("etcd has more keys than etcdctl --limit has printed");
+      note_revision(value["header"], "revision", file);
       value = value.contains("kvs") ? InputJson(std::move(value["kvs"])) : InputJson::array();
     }
     if (!value.is_array()) {
@@ -173,7 +184,7 @@ Result<KeyFile> read_key_file(std::string_view text, std::string_view format) {
     return wrong(
         R"(it has more levels or values than a list of keys like {"key":"app/limit","value":"5"}; messages need --topic NAME)");
   KeyFile file;
-  const auto entries = entries_of(text, file.warnings);
+  const auto entries = entries_of(text, file);
   if (!entries) return tl::unexpected(entries.error());
   const auto chosen = format.empty() ? recognize_format(*entries, file.warnings) : format;
   if (!chosen) return tl::unexpected(chosen.error());
@@ -187,6 +198,7 @@ Result<KeyFile> read_key_file(std::string_view text, std::string_view format) {
                    std::string(first->second) + " once more");
     }
     read->place = entry.place;
+    note_revision(entry.object, "mod_revision", file);
     const InputJson lease = entry.object.value("lease", InputJson());
     if (lease.is_null() || lease == 0 || lease == "0") file.keys.push_back(*std::move(read));
   }

@@ -27,6 +27,8 @@ struct KeyLine {
 struct KeyFile {
   std::vector<KeyLine> keys;
   std::vector<std::string> warnings;
+  // This is the highest revision of etcd's that the text names, or 0.
+  std::uint64_t revision = 0;
 };
 
 // `format` is bellwether, consul or etcd. If it is empty, the format is recognized, and an ambiguous text is refused.

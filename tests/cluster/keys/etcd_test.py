@@ -92,6 +92,28 @@ class ByJson(EtcdTest):
         until(lambda: int(json.loads(watched.readline())["result"]["header"]["revision"]) >= int(revision),
               "a report names the revision of the put")
 
+    def test_a_watch_from_the_source_of_an_import_is_told_that_its_history_is_gone(self) -> None:
+        """The revision fell below etcd's, and such a watch got neither changes nor an error."""
+        def revision() -> int:
+            return int(self.call("/v3/kv/range", {"key": key})["header"]["revision"])
+        key = base64_of("imported")
+        before = revision()
+        export = {"header": {"revision": before + 30}, "kvs": [{"key": key, "value": base64_of("5")}]}
+        running = self.post(self.leader, "/v3/watch", {"create_request": {"key": key}})
+        running.readline()
+        self.cluster.ctl("import", "--dry-run", stdin=json.dumps(export).encode()).check_returncode()
+        self.assertEqual(before, revision())
+        for _ in range(2):
+            self.cluster.ctl("import", stdin=json.dumps(export).encode()).check_returncode()
+            self.assertEqual(before + 1_000_031, revision())
+        self.assertEqual(base64_of("5"), json.loads(running.readline())["result"]["events"][0]["kv"]["value"])
+        resumed = self.post(self.leader, "/v3/watch", {"create_request": {"key": key, "start_revision": before + 31}})
+        resumed.readline()
+        self.assertEqual(str(before + 1_000_030), json.loads(resumed.readline())["result"]["compact_revision"])
+        export["header"] = {"revision": str(before + 5_000_000)}
+        self.cluster.ctl("import", "--keep-revision", stdin=json.dumps(export).encode()).check_returncode()
+        self.assertEqual(before + 1_000_031, revision())
+
     def test_a_watch_that_is_behind_gets_large_values_that_were_compacted(self) -> None:
         key = base64_of("large")
         watched = self.post(self.followers[0], "/v3/watch", {"create_request": {"key": key}})

@@ -56,12 +56,6 @@ curl -fs --retry 9 --retry-all-errors $OLD/health
 for value in 1 2 3; do etcdctl --endpoints $OLD put app/limit $value; done
 printf 'a\\0\\377' | etcdctl --endpoints $OLD put /binary
 """
-WRITE_AFTER_A_RESTORE = """bellwetherctl backup imported --clusterip $NEW
-bellwetherctl restore imported --data-dir raised
-bellwether-node --myport 18001 --clusterip 127.0.0.1:18001 --data-dir raised 2>raised.log &
-bellwetherctl wait --clusterip 127.0.0.1:18001
-etcdctl --endpoints 127.0.0.1:18001 put app/limit 5 -w json
-"""
 
 
 class Step(NamedTuple):
@@ -201,9 +195,8 @@ class Manual(unittest.TestCase):
     def test_migration_from_etcd(self) -> None:
         copy, verify = steps_of("docs/migration.md", "From etcd")
         late_write = Step("etcdctl --endpoints $OLD put app/limit 4\n" + verify.commands, "< 4\n---\n> 3")
-        read = Step("etcdctl --endpoints $NEW get app/limit -w json\n", '…"mod_revision":2,"version":1,…')
-        steps = [Step(START_ETCD_AND_A_NODE, ""), copy, verify, late_write, read, Step(WRITE_AFTER_A_RESTORE, "")]
-        self.assertRegex(self.check(steps, self.path)[len(steps) - 1], r'"revision":\d{13}')
+        read = Step("etcdctl --endpoints $NEW get app/limit -w json\n", '…"mod_revision":10000…,"version":1,…')
+        self.check([Step(START_ETCD_AND_A_NODE, ""), copy, verify, late_write, read], self.path)
 
     @unittest.skipUnless(shutil.which("pytest-3"), "tools/setup --tests brings pytest")
     def test_testing_applications(self) -> None:

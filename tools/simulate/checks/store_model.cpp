@@ -254,6 +254,8 @@ Outcome StoreModel::run_one(const command::Command& command) {
   } else if (const auto* lift = std::get_if<command::Lift>(&command)) {
     const auto delay = delays_.find(std::string(lift->key));
     if (delay != delays_.end() && delay->second == lift->since) delays_.erase(delay);
+  } else if (const auto* skip = std::get_if<command::SkipRevisions>(&command)) {
+    revision_ = std::max(revision_, skip->to);
   } else if (const auto* revocation = std::get_if<command::Revoke>(&command)) {
     revoke(*revocation);
   } else if (const auto failed = consumer_groups_.run(command)) {

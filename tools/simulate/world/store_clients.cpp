@@ -235,6 +235,9 @@ std::string StoreClients::next_command(NodeId seen_at) {
   } else if (revokes_logins_ && cluster_.machine(seen_at).level >= state::login_revocations_level &&
              random_.chance(0.05)) {
     command = next_login_revocation();
+  } else if (cluster_.shape.life.seed % 5 == 1 && revokes_logins_ &&
+             cluster_.machine(seen_at).level >= state::revision_skips_level && random_.chance(0.02)) {
+    command = command::SkipRevisions{random_.below(revision_at(seen_at) + 100)};
   } else {
     command = next_transaction(seen_at, 0);
   }
