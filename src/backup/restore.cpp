@@ -157,7 +157,8 @@ class Restoration {
     restored_.cut = std::move(archive->cut);
     restored_.expired_topics = std::move(archive->expired_topics);
     restored_.next_offset = state_.end_before_reset(state_.logs().messages());
-    restored_.first_offset = std::min(first_kept(state_.logs().messages(), restored_.cut), restored_.next_offset);
+    restored_.first_offset =
+        std::min(first_kept(state_.logs().messages(), restored_.cut), restored_.next_offset);
     restored_.named_topics = state_.logs().all().size() - 1;
     restored_.later_revocations = revocations_.count();
     restored_.lost_revocations = revocations_.missing_from(state_.store().revoked());
@@ -207,7 +208,8 @@ class Restoration {
   void note_repeated_offsets(const state::Topics& later) {
     for (const auto& [name, topic] : later.all()) {
       const state::Topic* kept = state_.logs().find(name);
-      if (kept == nullptr || kept->partitions.size() < topic.partitions.size()) restored_.topics_that_repeat_offsets.push_back(name);
+      if (kept == nullptr || kept->partitions.size() < topic.partitions.size())
+        restored_.topics_that_repeat_offsets.push_back(name);
     }
   }
 

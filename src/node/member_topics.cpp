@@ -139,7 +139,8 @@ void MemberTopics::submit(const ChangeTopicRequest& request, OnDone done) {
 void MemberTopics::append(AppendRequest request, OnAppended done) {
   const AppendCheck check(engine_.replica(), request);
   const bool needs_digest = request.is_record_batch && !request.key.empty();
-  if (!check.has_rules() && !needs_digest) return relay_.append(std::move(request), service::from_packet(std::move(done)));
+  if (!check.has_rules() && !needs_digest)
+    return relay_.append(std::move(request), service::from_packet(std::move(done)));
   auto forward = lifetime_.guard([this, done = std::move(done)](AppendCheck::Checked checked) {
     if (!checked) return done(tl::unexpected(checked.error()));
     relay_.append(std::move(checked->request), [done, violations = checked->violations](Packet response) {

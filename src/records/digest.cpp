@@ -30,7 +30,9 @@ void add_field(Checksum& sum, OptionalBytes field) {
   if (field) sum.add(std::as_bytes(std::span(*field)));
 }
 
-bool is_of_tracing(const Header& header) { return header.name == "traceparent" || header.name == "tracestate"; }
+bool is_of_tracing(const Header& header) {
+  return header.name == "traceparent" || header.name == "tracestate";
+}
 
 }  // namespace
 

@@ -199,9 +199,10 @@ void Leader::append(RequestId request, const Group& group, Bytes messages, const
   const std::uint32_t part =
       group.part == messages_part ? 0 : core_.log.tail_state().logs().find(group.part)->number;
   batch_.add(group, std::move(messages));
-  core_.waiters.add(index, core_.promised, request,
-                    AppendDone{.index = index, .offset = offset, .count = group.count, .part = part},
-                    core_.now, {.producer = group.producer, .sequence = group.sequence, .key = group.key, .digest = group.checksum});
+  core_.waiters.add(
+      index, core_.promised, request,
+      AppendDone{.index = index, .offset = offset, .count = group.count, .part = part}, core_.now,
+      {.producer = group.producer, .sequence = group.sequence, .key = group.key, .digest = group.checksum});
 }
 
 // ---- the store
@@ -441,7 +442,8 @@ bool Leader::answer_known_key(RequestId request, const AppendKey& key, std::uint
 }
 
 // An append must not fail during an upgrade, so it loses its digest until all members support the level.
-void Leader::append_with_first_digest(RequestId request, Group group, Bytes messages, const AppendTerms& terms) {
+void Leader::append_with_first_digest(RequestId request, Group group, Bytes messages,
+                                      const AppendTerms& terms) {
   prefer_level(state::key_digests_level);
   if (!core_.log.tail_state().has_key_digests()) group.checksum = 0;
   append(request, group, std::move(messages), terms);

@@ -49,7 +49,7 @@ void Leader::transact(RequestId request, const txn::Request& call) {
   const Index index = append_operations(std::move(ruling.operations));
   if (call.action != Action::stage) return core_.waiters.add(index, core_.promised, request, done, core_.now);
   core_.waiters.add(index, core_.promised, request, RunDone{.count = 1, .outcomes = {}}, core_.now,
-                    {.commands = batch_.operation_count() - 1});
+                    {.commands = static_cast<std::uint32_t>(batch_.operation_count() - 1)});
 }
 
 // Returns false if the batch has got its response, or will get it.

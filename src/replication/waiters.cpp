@@ -77,7 +77,8 @@ ClientAnswer Waiters::by_table(Waiter waiter, const state::Tables& state) {
 // A key that is missing, or names other messages by now, may have been stored and evicted.
 ClientAnswer Waiters::by_keys(Waiter waiter, const state::Keys& keys) {
   const state::PlacedKey* placed = keys.find(waiter.group.key);
-  if (placed == nullptr || !placed->may_be(waiter.group.digest)) return refusal(waiter.request, ErrorCode::unknown);
+  if (placed == nullptr || !placed->may_be(waiter.group.digest))
+    return refusal(waiter.request, ErrorCode::unknown);
   return {
       .request = waiter.request,
       .answer = AppendDone{

@@ -33,7 +33,9 @@ struct PlacedKey {
 
   std::uint64_t position() const { return offset + elsewhere; }
   // Returns false if the digests prove that these are other messages.
-  bool may_be(std::uint32_t other_digest) const { return digest == 0 || other_digest == 0 || digest == other_digest; }
+  bool may_be(std::uint32_t other_digest) const {
+    return digest == 0 || other_digest == 0 || digest == other_digest;
+  }
   friend bool operator==(const PlacedKey&, const PlacedKey&) = default;
 };
 

@@ -181,7 +181,8 @@ void Tables::encode_front(FieldWriter& out) const {
           (has_transaction_details() ? transaction_details_flag : 0) |
           (has_deletion_map() ? deletion_map_flag : 0) |
           (level_ >= login_revocations_level ? login_revocations_flag : 0) |
-          (level_ >= offset_skips_level ? offset_skips_flag : 0) | (has_key_digests() ? key_digests_flag : 0));
+          (level_ >= offset_skips_level ? offset_skips_flag : 0) |
+          (has_key_digests() ? key_digests_flag : 0));
   out.put(applied_);
   out.put(next_offset());
   out.put(epoch_);
@@ -249,7 +250,8 @@ bool Tables::decode(FieldReader& in) {
   const bool with_map = (flags & deletion_map_flag) != 0;
   const bool with_logins = (flags & login_revocations_flag) != 0;
   const bool with_skips = (flags & offset_skips_flag) != 0;
-  if ((flags & store_flag) == 0) return !with_logs && !with_map && !with_logins && !with_skips && !with_digests;
+  if ((flags & store_flag) == 0)
+    return !with_logs && !with_map && !with_logins && !with_skips && !with_digests;
   level_ = in.take<std::uint32_t>();
   return has_store() && has_logs() == with_logs && has_configs() == with_configs &&
          has_retention() == with_retention && has_transaction_details() == with_details &&

@@ -139,7 +139,8 @@ bool Topics::may_skip(const ResetCluster& reset) const {
     return skip < offsets_end && end.second + skip < offsets_end;
   };
   return reset.skips.empty() ||
-         (is_dated(reset.epoch) && std::ranges::equal(reset.skips_in_messages() ? ends_of_all() : next_offsets(), reset.skips, fits));
+         (is_dated(reset.epoch) &&
+          std::ranges::equal(reset.skips_in_messages() ? ends_of_all() : next_offsets(), reset.skips, fits));
 }
 
 void Topics::pass_over_lost_offsets(bool records_gaps, const ResetCluster& reset) {

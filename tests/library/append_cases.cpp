@@ -55,9 +55,23 @@ TEST(Appending, ANamedMessageIsStoredOnceByAllClients) {
   Client client;
   client.append(own_name(), "first");
   EXPECT_EQ(client.append(own_name(), "a", {.once = "order-17"}).offset, 1);
-  EXPECT_EQ(Client().append(own_name(), "b", {.once = "order-17"}).offset, 1);
+  EXPECT_EQ(Client().append(own_name(), "a", {.once = "order-17"}).offset, 1);
   EXPECT_EQ(client.append(own_name(), "c", {.key = "k", .once = "order-18"}).offset, 2);
+  EXPECT_EQ(Client().append(own_name(), "c", {.key = "k", .once = "order-18"}).offset, 2);
   EXPECT_THAT(texts_in(client, own_name()), ElementsAre("first", "a", "c"));
+}
+
+TEST(Appending, AReusedNameFailsOnlyItsOwnMessage) {
+  Client client;
+  client.append(own_name(), "paid", {.once = "17"});
+  std::string outcomes;
+  const auto note = [&](const Expected<Stored>& stored) {
+    outcomes += fails(stored, Kind::refused, "at offset 0") ? 'r' : stored ? 's' : '?';
+  };
+  for (const char* name : {"16", "17", "18"}) client.append_then(own_name(), "shipped", note, {.once = name});
+  client.flush();
+  EXPECT_EQ(outcomes, "srs");
+  EXPECT_THAT(texts_in(client, own_name()), ElementsAre("paid", "shipped", "shipped"));
 }
 
 TEST(Appending, WhatIsWrongIsRefusedAtOnceAndHarmsNoOtherMessage) {

@@ -117,15 +117,19 @@ def tail(address, start=0, timeout=TIMEOUT_S, **fields):
 
 def timed_tail(address, start=0, timeout=TIMEOUT_S, **fields):
     """The same, each with the time at which its leader took it, in ms."""
-    messages = []
+    messages, expected = [], start
     with Connection(address, timeout) as connection:
         connection.send({"type": "tail", "from": start, **fields})
         while True:
             packet = connection.receive()
             if packet["type"] != "messages":
                 break
-            if packet["offset"] != start + len(messages) and packet["count"]:
-                raise AssertionError(f"the tail jumps from {start + len(messages)} to {packet['offset']}")
+            # Only a restore or a forced recovery leaves a gap.
+            if packet["offset"] != expected and packet["count"]:
+                if packet["offset"] < expected or not ask(address, {"type": "status"}, timeout=timeout).get("former"):
+                    raise AssertionError(f"the tail jumps from {expected} to {packet['offset']}")
+                expected = packet["offset"]
+            expected += packet["count"]
             messages += zip(unpack(packet.get("body", b"")), packet["times"])
     if packet["type"] == "error":
         raise Refused(packet)

@@ -64,9 +64,9 @@ std::string advice_for_applications(const state::Topics& topics, const std::vect
       "  - stop those that cache keys or schemas, and start them again afterwards\n";
   if (topics.named_partitions() > 0)
     text +=
-      "  - stop those that use transactions or write their results to topics, so that they repeat what was "
-      "lost\n"
-      "  - stop Kafka Streams applications, and delete their state directories, or they count twice\n";
+        "  - stop those that use transactions or write their results to topics, so that they repeat what was "
+        "lost\n"
+        "  - stop Kafka Streams applications, and delete their state directories, or they count twice\n";
   text +=
       "  - check other state that is newer than this data, such as Flink's checkpoints or a sink's database\n"
       "  - reset a consumer that stores its own offsets if it has read beyond the skipped ones "

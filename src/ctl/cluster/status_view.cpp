@@ -194,7 +194,8 @@ std::optional<TopicTotals> topic_totals_at(const std::string& address) {
     totals.appended += topic.value("appended", topic.at("next").get<std::uint64_t>());
   }
   // A range of offsets says enough only about one topic without gaps.
-  if (topics.size() > 1 || topics.front().name != messages_log_name || json.at("topics").front().contains("appended"))
+  if (topics.size() > 1 || topics.front().name != messages_log_name ||
+      json.at("topics").front().contains("appended"))
     totals.summary = storage::summarize(std::move(topics));
   return totals;
 }

@@ -28,8 +28,9 @@ TextMessage text_of(const Stamp& stamp, const TopicMessage& message) {
 LogMessages take_runs_before_gap(LogMessages& messages) {
   LogMessages front;
   std::vector<MessageRun>& runs = messages.runs;
-  const auto last = std::ranges::adjacent_find(
-      runs, [](const MessageRun& run, const MessageRun& next) { return run.offset + run.count != next.offset; });
+  const auto last = std::ranges::adjacent_find(runs, [](const MessageRun& run, const MessageRun& next) {
+    return run.offset + run.count != next.offset;
+  });
   if (last == runs.end()) return front;
   front.runs.assign(runs.begin(), std::next(last));
   runs.erase(runs.begin(), std::next(last));

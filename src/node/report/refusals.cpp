@@ -91,10 +91,11 @@ ErrorAnswer no_majority(const replication::Replica& replica) {
 
 // The code is one that every client takes for final.
 ErrorAnswer reused_key(const replication::Refused::Original& original) {
-  auto answer = refusal(ErrorCode::refused,
-                        "the idempotency key already names another message, at offset " +
-                            std::to_string(original.offset) + " of partition " + std::to_string(original.partition),
-                        "nothing was stored; give each message a key of its own, and retry with the same content");
+  auto answer =
+      refusal(ErrorCode::refused,
+              "the idempotency key already names another message, at offset " +
+                  std::to_string(original.offset) + " of partition " + std::to_string(original.partition),
+              "nothing was stored; give each message a key of its own, and retry with the same content");
   answer.offset = original.offset;
   answer.partition = original.partition;
   return answer;

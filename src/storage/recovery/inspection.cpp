@@ -120,7 +120,8 @@ Result<void> check_archive(Folder& folder, StorageId log, const std::function<vo
 }
 
 // Visits the file's messages from `from` on, and returns the offset after them, or `to` if `visit` wants no more.
-Result<Offset> visit_packed(PackedReader reader, const state::OffsetGaps& gaps, Offset from, Offset to, const VisitEntry& visit) {
+Result<Offset> visit_packed(PackedReader reader, const state::OffsetGaps& gaps, Offset from, Offset to,
+                            const VisitEntry& visit) {
   if (const auto usage = reader.usage()) {
     const UsageLine* line = usage->find(messages_part);
     if (line == nullptr || from < line->first || from >= line->next) return from;

@@ -1,5 +1,6 @@
 """The gap of a restore or a recovery covers the lost offsets, and is small enough for programs that walk through it."""
 import json
+import subprocess
 import time
 import unittest
 
@@ -8,7 +9,9 @@ from backup_test import BackupTest
 from case import SANITIZED, thorough, with_apache_kafka
 from client_drivers import DRIVERS
 from clock import JumpingClock
+from harness import packets
 from harness.cluster import Node
+from harness.curl import curl
 from harness.waiting import DEADLINE_S, until
 from kafka_programs import Program
 from logs_restored_test import call, ends_of, orders
@@ -47,6 +50,50 @@ class OffsetSkips(BackupTest):
         self.assertIn("or the word clock", self.ctl(*restore, "--skip-offsets", "many", status=2))
         self.assertIn("smaller number", self.ctl(*restore, "--skip-offsets", str(2**53), status=1))
         self.assertRegex(self.ctl(*restore), r"(?s)skips 10\d{5} offsets.*what applications must do.*Streams")
+
+    def check_readers_of_the_default_topic(self, node: Node, expected: list[tuple[int, str]]) -> None:
+        texts = [text for _, text in expected]
+        self.assertEqual(texts, self.ctl("tail", "--clusterip", node.address).split())
+        self.assertEqual(texts, [text.decode() for text in packets.tail(node.address)])
+        for start, rest in (("0", expected), ("50", expected[2:]), ("-3", expected[-3:])):
+            lines = curl(node, f"/v1/messages?offset={start}").body.splitlines()
+            self.assertEqual(rest, [(line["offset"], line["message"]) for line in map(json.loads, lines)])
+        kcat = subprocess.check_output(["kcat", "-b", node.address, "-C", "-t", "messages", "-e", "-q"], text=True)
+        self.assertEqual(texts, kcat.split())
+
+    def test_the_default_topic_has_gaps_that_all_readers_cross(self) -> None:
+        """Its offsets were used again, so a consumer that had read beyond the backup missed new messages."""
+        [former] = self.cluster.start(1)
+        write(former, 2, "old", "messages")
+        self.back_up()
+        former.kill()
+        node = self.restore("--skip-offsets", "100")
+        write(node, 1, "restored", "messages")
+        expected = [(0, "old"), (1, "old"), (102, "restored")]
+        self.check_readers_of_the_default_topic(node, expected)
+        self.back_up(node, folder=(later := self.folder.with_name("later")))
+        other = self.cluster.new_node()
+        other.start("--clusterip", node.address)
+        until(lambda: sum(member["vote"] for member in node.status()["members"]) == 2, "the second member votes")
+        self.check_readers_of_the_default_topic(other, expected)
+        name = node.status()["cluster"]
+        other.kill()
+        node.kill()
+        self.ctl("recover", "--data-dir", node.data, "--accept-loss", "--confirm", name[:8], "--skip-offsets", "1000")
+        for text in ("recovered", "restarted"):
+            node.start()
+            until(node.leader_id, "the survivor leads")
+            self.check_readers_of_the_default_topic(node, expected)
+            write(node, 1, text, "messages")
+            expected.append((1100 + len(expected), text))
+            self.check_readers_of_the_default_topic(node, expected)
+            self.back_up(node, folder=(last := self.folder.with_name("last")))
+            node.stop()
+        dump = self.ctl("inspect", "--data-dir", node.data, "--dump", "0", "1105", "--json")
+        self.assertEqual(expected, [(line["offset"], line["message"]) for line in map(json.loads, dump.splitlines())])
+        for folder, kept in ((later, expected[:3]), (last, expected)):
+            self.assertEqual(0, json.loads(self.ctl("check", folder, "--json"))["first_offset"])
+            self.check_readers_of_the_default_topic(self.restore(folder=folder), kept)
 
     @unittest.skipIf(SANITIZED, "a sanitizer allows no wrong clock")
     def test_the_skip_follows_the_clock_and_a_wrong_clock_is_refused(self) -> None:

@@ -206,8 +206,10 @@ class HttpOnce(SharedClusterTest):
         leader.kill()
         next_leader = self.cluster.wait_for_leader()
         self.assertEqual((200, {"offset": begin, "count": 1}), self.post(next_leader, "a", "Idempotency-Key: order-17"))
-        self.assertEqual({"type": "appended", "offset": begin + 1, "count": 2},
-                         next_leader.ask({"type": "append", "message": "x", "key": "order 18"}))
+        self.assertEqual({"type": "appended", "offset": begin, "count": 1},
+                         next_leader.ask({"type": "append", "message": "a", "key": "order-17"}))
+        refused = next_leader.ask({"type": "append", "message": "x", "key": "order 18"})
+        self.assertEqual(("refused", begin + 1), (refused["code"], refused["offset"]))
         self.assertEqual((200, {"offset": begin + 3, "count": 1}), self.post(next_leader, "d", "Idempotency-Key: order-19"))
         for node in self.cluster.running():
             node.signal(signal.SIGTERM)
@@ -217,7 +219,20 @@ class HttpOnce(SharedClusterTest):
         self.cluster.wait_until_whole(3)
         for node in self.cluster.nodes:
             self.assertEqual((200, {"offset": begin + 3, "count": 1}), self.post(node, "d", "Idempotency-Key: order-19"))
+            self.assertEqual(422, self.post(node, "e", "Idempotency-Key: order-19")[0])
         self.assertEqual(["a", "b", "c", "d"], self.stored(leader))
+
+    def test_other_messages_under_a_key_are_refused_but_a_retry_may_have_another_time(self):
+        def post(node, call, body):
+            reply = curl(node, f"/v1/topics/reused/{call}", "-H", "Idempotency-Key: 17", "-d", body)
+            return reply.status, reply.json()["offset"], reply.json()["partition"]
+        curl(self.leader, "/v1/topics/reused/messages", "-d", "earlier")
+        for node in self.cluster.nodes:
+            self.assertEqual((200, 1, 0), post(node, "messages?key=a", "paid"))
+            self.assertEqual((200, 1, 0), post(node, "records", '{"key":"a","message":"paid","time":"2020-01-01"}'))
+            for other in (("messages?key=a", "shipped"), ("messages?key=b", "paid"), ("messages", "paid")):
+                self.assertEqual((422, 1, 0), post(node, *other))
+        self.assertEqual(2, curl(self.leader, "/v1/topics/reused").json()["messages"])
 
     def test_while_every_call_is_sent_again_and_again_and_a_master_dies(self):
         self.repeat_while_masters_die(masters=1, calls=2)

@@ -109,6 +109,26 @@ class Upgrade(UpgradeTest):
         for node in nodes:
             self.assertEqual(([], audit), (load.missing(node), values(node, "audit")))
 
+    def test_level_12_waits_for_the_last_member_and_then_keeps_the_previous_release_out(self) -> None:
+        def post(key: str, text: str) -> int:
+            return int(curl(newer, "/v1/messages", "-d", text, "-H", f"Idempotency-Key: {key}").status)
+        from_etcd = b'{"header":{"revision":500},"kvs":[{"key":"YQ==","value":"NQ=="}]}'
+        [older] = self.start_previous(1)
+        newer = self.cluster.add_node()
+        for leader in (older, newer):
+            self.move_leader(leader)
+            self.assertEqual([200, 200], [post(leader.name, "a"), post(leader.name, "b")])
+            self.assertIn(b"Nothing was stored. With --keep-revision", self.cluster.ctl("import", stdin=from_etcd).stderr)
+        self.restart(older, programs())
+        self.assertEqual([200, 200, 422], [post(older.name, "c"), post("new", "d"), post("new", "e")])
+        self.assertEqual("a\na\nd\n", self.ctl("tail", "--local", "--clusterip", self.cluster.wait_for_leader().address))
+        older.stop()
+        with self.starting(OLD_PROGRAMS):
+            older.start(*older.flags)
+        self.assertNotEqual(0, older.wait_for_exit())
+        self.restart(older, programs())
+        self.assertEqual(422, post("new", "e"))
+
     def test_the_new_bellwetherctl_works_with_nodes_of_the_previous_release(self) -> None:
         """Clients are upgraded before the nodes."""
         self.start_previous(1)
@@ -138,9 +158,17 @@ class UpgradeAndBack(UpgradeTest):
         super().setUp()
         self.rounds: list[str] = []
         self.schema_ids: list[int] = []
+        self.has_key: dict[str, bool] = {}
 
     def append_once(self, text: str) -> None:
         """Every member gets the same request, and the idempotency key has it stored once."""
+        # A new key would raise the level while all members are upgraded, and end the way back.
+        if text not in self.has_key:
+            self.has_key[text] = any(node.status()["version"].startswith("0.3.") for node in self.cluster.running())
+            if not self.has_key[text]:
+                self.ctl("append", "--topic", "events", text)
+        if not self.has_key[text]:
+            return
         flags = "-d", text, "-H", f"Idempotency-Key: {text}"
         for node in self.cluster.running():
             until(lambda: curl(node, "/v1/topics/events/messages", *flags).status == 200, f"{node.name} stores {text}")

@@ -70,7 +70,7 @@ TEST_F(OffsetSkips, ADeletedTopicAndItsNamesakeBothCount) {
   later.set({"orders", 2}, TopicId{8});
   write(1, 2, 4, PartitionId{4});
   used.finish(later, 0);
-  EXPECT_EQ(skips_at(9, {SkipRule::Kind::fixed, 0}), (std::vector<Offset>{5, 9}));
+  EXPECT_EQ(skips_at(9, {SkipRule::Kind::fixed, 0}), (std::vector<Offset>{5, 9, 0}));
 }
 
 TEST_F(OffsetSkips, AnOlderSeriesContinuesWhereTheNewestOneWould) {
@@ -103,11 +103,15 @@ TEST_F(OffsetSkips, AResetNeedsOneSkipForEachPartition) {
     return replication::decoded_state_of({state.applied(), test::ballot, Bytes::of(state::encode(state))})
         .value();
   };
-  EXPECT_FALSE(after({5}));
-  EXPECT_FALSE(after({5, state::offsets_end}));
-  const state::State state = after({5, 0}).value();
+  EXPECT_FALSE(after({5, 0}));
+  EXPECT_FALSE(after({5, 0, state::offsets_end}));
+  const state::State state = after({5, 0, 70}).value();
   EXPECT_EQ(state.logs().next_offsets(), (state::NextOffsets{{PartitionId{1}, 5}, {PartitionId{2}, 0}}));
-  EXPECT_EQ(state.level(), state::offset_skips_level);
+  const state::Partition& messages = state.logs().messages();
+  EXPECT_EQ(messages.next - state.end_before_reset(messages), 70U);
+  EXPECT_EQ(state::messages_gaps_in(Bytes::of(state::encode(state)).span()).lowest(messages.next),
+            messages.next - 70);
+  EXPECT_EQ(state.level(), state::messages_gaps_level);
 }
 
 }  // namespace

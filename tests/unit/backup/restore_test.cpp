@@ -13,6 +13,8 @@ namespace {
 
 namespace fs = std::filesystem;
 
+Offset end_of_messages(const state::State& state) { return state.end_before_reset(state.logs().messages()); }
+
 class Restore : public test::OwlsTest {
  protected:
   void SetUp() override { back_up(test::log_of_owls()); }
@@ -44,7 +46,8 @@ TEST_F(Restore, MakesAClusterOfOneNewMemberWithAllThatThereWas) {
   const auto found = log();
   const state::State& state = found.decided_state();
   EXPECT_EQ(found.decided(), 6u);
-  EXPECT_EQ(state.next_offset(), 6u);
+  EXPECT_EQ(end_of_messages(state), 6u);
+  EXPECT_GE(state.next_offset(), 1'000'006U);
   EXPECT_EQ(state.cluster(), restored->cluster);
   EXPECT_EQ(state.former(), std::vector<std::string>{"owls"});
   EXPECT_TRUE(state::is_dated(state.epoch()));
@@ -63,7 +66,7 @@ TEST_F(Restore, EndsBeforeAMessageAndKeepsLaterRevocations) {
   EXPECT_EQ(restored->next_offset, 4u);  // e and f came together
   EXPECT_EQ(restored->later_revocations, 1u);
   const auto found = log();
-  EXPECT_EQ(found.decided_state().next_offset(), 4u);
+  EXPECT_EQ(end_of_messages(found.decided_state()), 4u);
   EXPECT_TRUE(found.decided_state().store().revoked().has("02865e billing"));
 }
 
@@ -167,7 +170,7 @@ class RestoreWithLogs : public Restore {
     EXPECT_TRUE(restored && restored->named_topics == 1);
     const auto found = log();
     const state::Topics& topics = found.decided_state().logs();
-    std::vector<Offset> ends{topics.messages().next};
+    std::vector<Offset> ends{end_of_messages(found.decided_state())};
     for (const PartitionId partition : topics.find("orders")->partitions)
       ends.push_back(found.decided_state().end_before_reset(*topics.find(partition)));
     return ends;
@@ -186,7 +189,7 @@ TEST_F(RestoreWithLogs, NamesTheTopicsWhoseOffsetsNoGapProtects) {
   EXPECT_TRUE(restore_to({}).value().topics_that_repeat_offsets.empty());
   fs::remove_all(data());
   EXPECT_EQ(restore_to({.offset = {}, .time_ms = 1'007}).value().topics_that_repeat_offsets,
-            (std::vector<std::string>{"messages", "orders"}));
+            (std::vector<std::string>{"orders"}));
 }
 
 TEST_F(RestoreWithLogs, ALimitInALogOrPartThatIsNotThereIsRefused) {
@@ -252,7 +255,7 @@ TEST_F(RestoreWithABase, ALogThatDoesNotBeginWithTheClusterBeginsWithItsState) {
   const auto found = log();
   ASSERT_TRUE(found.base());
   EXPECT_EQ(found.base()->index, found.last());
-  EXPECT_EQ(found.decided_state().next_offset(), 6u);
+  EXPECT_EQ(end_of_messages(found.decided_state()), 6u);
 }
 
 TEST_F(RestoreWithABase, TheSizeOfABackupHasThatOfItsBase) {

@@ -45,6 +45,21 @@ TEST(Waiters, L12OnlyTheOwnBallotsWaitersAreRefusedWithTheOpenBatch) {
   EXPECT_TRUE(std::holds_alternative<AppendDone>(answers[0].answer));
 }
 
+// The deposed leader's entry was replaced, and the snapshot has another message under the same key.
+TEST(Waiters, L12ASnapshotAcknowledgesAKeyOnlyForTheSameMessages) {
+  constexpr AppendKey key{1, 17};
+  state::Tables tables;
+  tables.apply(1, *make_entry(1, ballot(3), 0, RaiseLevel{state::key_digests_level}));
+  tables.place_group({.count = 1, .bytes = 4, .key = key, .checksum = 7});
+  Waiters waiters;
+  waiters.add(2, ballot(2), first, AppendDone{}, 0, {.key = key, .digest = 7});
+  waiters.add(2, ballot(2), second, AppendDone{}, 0, {.key = key, .digest = 8});
+  const auto answers = waiters.on_installed(2, tables);
+  ASSERT_EQ(answers.size(), 2U);
+  EXPECT_TRUE(std::holds_alternative<AppendDone>(answers[0].answer));
+  EXPECT_EQ(code_of(answers[1]), ErrorCode::unknown);
+}
+
 TEST(Waiters, L12WhatStaysUndecidedTooLongIsUnknown) {
   Waiters waiters;
   waiters.add(5, ballot(2), first, AppendDone{}, 100);

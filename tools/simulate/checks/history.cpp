@@ -134,7 +134,8 @@ void History::place_groups(Index index, const Entry& entry, LogModel& logs) {
     if (denied_.contains(tag)) throw Violation("L12: stored after its client was told that it is not");
     place_tag(tag, group, {index, placed.offset, group.count, placed.part});
     if (group.key != no_key)
-      keys_.place({group.key, index, placed.offset, group.count, placed.part, placed.elsewhere, group.checksum});
+      keys_.place(
+          {group.key, index, placed.offset, group.count, placed.part, placed.elsewhere, group.checksum});
   }
 }
 

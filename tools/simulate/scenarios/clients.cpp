@@ -326,8 +326,10 @@ void another_message_under_a_known_key_is_refused(const Life& life) {
   expect_stored_once(stage, tags.at(winner), late.at(winner), 2);
   stage.expect(refusal(late.at(1 - winner)) == ErrorCode::refused, "the other message is refused");
   const auto original = std::get<replication::Refused>(*late.at(1 - winner)).original;
-  stage.expect(original && original->offset == cluster.history().find(tags.at(winner))->offset, "the refusal names the original");
-  stage.expect(refusal(early.at(winner)) != ErrorCode::refused, "no refusal rests on an entry that is undone");
+  stage.expect(original && original->offset == cluster.history().find(tags.at(winner))->offset,
+               "the refusal names the original");
+  stage.expect(refusal(early.at(winner)) != ErrorCode::refused,
+               "no refusal rests on an entry that is undone");
 }
 
 void the_oldest_key_is_forgotten(const Life& life) {
@@ -401,7 +403,8 @@ std::vector<Scenario> client_scenarios() {
        an_append_that_is_repeated_under_its_key_keeps_its_offset},
       {"key-of-undecided", "", "an undecided append is known by its key",
        an_undecided_append_is_known_by_its_key},
-      {"key-reused", "P3", "another message under a known key is refused", another_message_under_a_known_key_is_refused},
+      {"key-reused", "P3", "another message under a known key is refused",
+       another_message_under_a_known_key_is_refused},
       {"key-of-old", "", "the oldest key is forgotten", the_oldest_key_is_forgotten},
       {"key-in-snapshot", "", "keys go with a snapshot", keys_go_with_a_snapshot},
       {"open-batch", "", "an open batch takes nobody else with it", an_open_batch_takes_nobody_else_with_it},

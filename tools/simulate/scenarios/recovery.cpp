@@ -249,7 +249,8 @@ void no_offset_of_the_default_topic_is_given_again(const Life& life) {
   next.expect(kept < former.cluster.history().batches_of(messages_part).size(), "messages are lost");
   next.add_producers();
   next.wait_until([&] { return history.batches_of(messages_part).size() > kept; }, 40, "a message is stored");
-  next.expect(history.batches_of(messages_part)[kept].offset >= read_upto, "the consumer misses no new message");
+  next.expect(history.batches_of(messages_part)[kept].offset >= read_upto,
+              "the consumer misses no new message");
   join_and_catch_up(next);
   next.expect_progress(10);
 }
@@ -419,7 +420,8 @@ std::vector<Scenario> recovery_scenarios() {
        a_majority_goes_on_beside_one_that_was_forced},
       {"lost-appends", "F2", "producers of the former cluster get true answers",
        producers_of_the_former_cluster_get_true_answers},
-      {"lost-offsets", "LG13", "no offset of the default topic is given again", no_offset_of_the_default_topic_is_given_again},
+      {"lost-offsets", "LG13", "no offset of the default topic is given again",
+       no_offset_of_the_default_topic_is_given_again},
       {"producer-epoch", "F1", "no producer id is given again", no_producer_id_is_given_again},
       {"removed-survivor", "F1", "who is being removed is no survivor", who_is_being_removed_is_no_survivor},
       {"recovered-again", "F1", "a recovered cluster can be recovered again",

@@ -26,8 +26,12 @@ constexpr std::uint32_t message_bytes = 4 + sizeof(Tag);
 
 Question append_question(ProducerId producer, Sequence sequence, Tag tag, std::uint32_t count,
                          const AppendKey& key = no_key, std::uint32_t digest = 0) {
-  const Group group{
-      .producer = producer, .sequence = sequence, .count = count, .bytes = count * message_bytes, .key = key, .checksum = digest};
+  const Group group{.producer = producer,
+                    .sequence = sequence,
+                    .count = count,
+                    .bytes = count * message_bytes,
+                    .key = key,
+                    .checksum = digest};
   Question question;
   question.what = "append";
   question.tag = tag;
@@ -217,8 +221,10 @@ void Clients::send(KeyedClient& client, KeyedAppend& append) {
   append.sent = cluster_.now();
   // The first digest raises the level, so two thirds of the runs have none. An older release computes none either.
   const auto is_current = [](const auto& one) { return one.second.level >= state::key_digests_level; };
-  const bool has_digest = cluster_.shape.life.seed % 3 == 1 && std::ranges::all_of(cluster_.machines(), is_current);
-  Question question = append_question(no_producer, 0, append.tag, append.count, key_of(append.tag), has_digest ? digest_of(append.tag) : 0);
+  const bool has_digest =
+      cluster_.shape.life.seed % 3 == 1 && std::ranges::all_of(cluster_.machines(), is_current);
+  Question question = append_question(no_producer, 0, append.tag, append.count, key_of(append.tag),
+                                      has_digest ? digest_of(append.tag) : 0);
   question.hear = [this, &client, tag = append.tag](const Answer& answer) { hear(client, tag, answer); };
   cluster_.ask(*client.target, std::move(question));
 }

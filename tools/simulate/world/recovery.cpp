@@ -30,7 +30,8 @@ std::map<PartId, Offset> firsts_after_cleaning(const History& former, Index clea
 // Otherwise the command waits until its clock has passed the survivor's counters.
 std::uint64_t epoch_after_recovery(const Shape& former, const replication::StableState& log, Ticks now) {
   constexpr std::array<std::uint64_t, 5> undated_recoveries = {0, 1, 0, 2, 0};
-  if (!former.recovers_by_default && former.identity.epoch < undated_recoveries.at(former.life.seed % undated_recoveries.size()))
+  if (!former.recovers_by_default &&
+      former.identity.epoch < undated_recoveries.at(former.life.seed % undated_recoveries.size()))
     return former.identity.epoch + 1;
   constexpr std::uint64_t year_2027_ms = 1'798'761'600'000;
   const std::uint64_t reached_ms = replication::time_reached_by_counters(
@@ -40,7 +41,8 @@ std::uint64_t epoch_after_recovery(const Shape& former, const replication::Stabl
 
 // In a third of the runs the offsets follow the clock, as in older logs. Otherwise each partition has its own skip, which
 // `messages` lacks in the logs of some releases.
-void set_epoch_and_skips(ResetCluster& reset, std::uint64_t epoch, const Shape& former, const replication::StableState& log) {
+void set_epoch_and_skips(ResetCluster& reset, std::uint64_t epoch, const Shape& former,
+                         const replication::StableState& log) {
   const std::uint64_t seed = former.life.seed;
   std::vector<Offset> skips(replication::tail_state_of(log).logs().ends_of_all().size(), 1'000'000);
   if (former.recovers_by_default) return replication::set_dated_epoch(reset, epoch, std::move(skips));
