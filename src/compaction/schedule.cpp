@@ -2,7 +2,50 @@
 
 #include <algorithm>
 
+#include "protocol/config_definitions.hpp"
+
 namespace bellwether::compaction {
+namespace {
+
+std::uint64_t spared_bytes(const state::Topic& topic) {
+  std::uint64_t bytes = spared_bytes_max;
+  const auto segment_bytes = parse_config_integer(find_config(topic.configs, "segment.bytes").value_or(""));
+  if (segment_bytes) bytes = std::min(bytes, static_cast<std::uint64_t>(*segment_bytes));
+  // Spared messages that exceeded `retention.bytes` would push out the keys that are rarely written.
+  if (topic.policy.deletes && topic.policy.retain_bytes)
+    bytes = std::min(bytes, *topic.policy.retain_bytes / 4);
+  return bytes;
+}
+
+}  // namespace
+
+// A message has to be compacted within `max.compaction.lag.ms`, and needs the other half of it to wait for the next pass.
+std::uint64_t spared_ms(const TopicPolicy& policy) {
+  return std::min({spared_ms_max, policy.compact_within_ms / 2, policy.segment_ms.value_or(spared_ms_max)});
+}
+
+Offset first_spared(const state::Partition& partition, const state::Topic& topic, Urgency urgency) {
+  if (urgency != Urgency::usual || spared_ms(topic.policy) == 0) return partition.next;
+  const Offset first_new = std::max(partition.first, partition.copied_end());
+  const std::uint64_t new_bytes = partition.estimate_bytes_from(first_new);
+  const std::uint64_t bytes = spared_bytes(topic);
+  if (new_bytes <= bytes) return first_new;
+  const auto count = __uint128_t{partition.gaps.count(first_new, partition.next)} * bytes / new_bytes;
+  return partition.gaps.go_back(partition.next, static_cast<std::uint64_t>(count));
+}
+
+std::vector<EndSearch> end_searches(const state::Partition& partition, const state::Topic& topic,
+                                    std::uint64_t now_ms, Urgency urgency) {
+  std::vector<EndSearch> searches;
+  if (partition.new_copy.exists()) return searches;
+  const auto ago = [now_ms](std::uint64_t ms) { return now_ms - std::min(now_ms, ms); };
+  const std::uint64_t lag_ms = topic.policy.compact_after_ms;
+  if (lag_ms > 0) searches.push_back({0, ago(lag_ms)});
+  const Offset from = first_spared(partition, topic, urgency);
+  if (from < partition.next && spared_ms(topic.policy) > lag_ms)
+    searches.push_back({from, ago(spared_ms(topic.policy))});
+  return searches;
+}
 
 bool is_due(const state::Partition& partition, const TopicPolicy& policy, Offset end, std::uint64_t now_ms,
             Urgency urgency) {
@@ -11,7 +54,8 @@ bool is_due(const state::Partition& partition, const TopicPolicy& policy, Offset
   end = std::min(end, partition.last_stable_offset());
   const std::uint64_t idle_ms =
       is_misdated(partition.passed_ms, now_ms) ? now_ms : now_ms - std::min(now_ms, partition.passed_ms);
-  const std::uint64_t within_ms = urgency == Urgency::purge ? 0 : policy.compact_within_ms;
+  const std::uint64_t within_ms =
+      urgency == Urgency::purge ? 0 : policy.compact_within_ms - spared_ms(policy);
   const bool has_rolled = policy.segment_ms && idle_ms >= std::max(*policy.segment_ms, segment_ms_min);
   const Offset first_new = std::max(partition.first, partition.copied_end());
   if (partition.gaps.count(first_new, end) == 0)

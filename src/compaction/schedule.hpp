@@ -4,11 +4,13 @@
 #pragma once
 
 #include <cstdint>
+#include <vector>
 
 #include "protocol/entry.hpp"
 #include "protocol/limits.hpp"
 #include "protocol/topic_configs.hpp"
 #include "state/partition.hpp"
+#include "state/topics.hpp"
 
 namespace bellwether::compaction {
 
@@ -17,8 +19,27 @@ constexpr std::uint64_t new_bytes_min = limits::mib;
 // Each pass copies the whole partition, so a shorter `segment.ms` counts as this one.
 constexpr std::uint64_t segment_ms_min = 5'000;
 
-// On a full disk a smaller gain is worth a pass, and for a purge any gain is.
+// A consumer that stops at an end offset that it has looked up would miss every key whose only remaining value lies beyond
+// that offset. So a pass spares the messages that are within both of these limits, as Kafka spares its active segment.
+constexpr std::uint64_t spared_ms_max = 3'600'000;
+constexpr std::uint64_t spared_bytes_max = 1024 * limits::mib;
+
+// On a full disk a smaller gain is worth a pass, and for a purge any gain is. Neither spares the newest messages.
 enum class Urgency { usual, full_disk, purge };
+
+// This search finds the start of the first batch that has an offset from `from` on and was appended at `since_ms` or later.
+struct EndSearch {
+  Offset from = 0;
+  std::uint64_t since_ms = 0;
+};
+
+// Returns how long a pass spares a message at most.
+std::uint64_t spared_ms(const TopicPolicy& policy);
+// Returns the offset before which no message is spared, however young it is. It may lie inside a batch.
+Offset first_spared(const state::Partition& partition, const state::Topic& topic, Urgency urgency);
+// A pass ends at the lowest offset that these searches find, or else at the partition's next offset.
+std::vector<EndSearch> end_searches(const state::Partition& partition, const state::Topic& topic,
+                                    std::uint64_t now_ms, Urgency urgency = Urgency::usual);
 
 // Returns true for an unfinished pass, too.
 bool is_due(const state::Partition& partition, const TopicPolicy& policy, Offset end, std::uint64_t now_ms,

@@ -5,6 +5,7 @@
 #include <asio/steady_timer.hpp>
 #include <chrono>
 #include <deque>
+#include <map>
 #include <set>
 #include <string>
 #include <unordered_map>
@@ -21,7 +22,7 @@
 
 namespace bellwether::node {
 
-// Exactly one callback is pending at any time. After look() and begin_passes(), a job goes round through
+// Exactly one callback is pending at any time. After look(), find_ends() and begin_passes(), a job goes round through
 // append(), read() and work(), until end_job() leads to the next look().
 class CompactionRunner::Impl : public std::enable_shared_from_this<Impl> {
  public:
@@ -36,6 +37,8 @@ class CompactionRunner::Impl : public std::enable_shared_from_this<Impl> {
 
  private:
   using Clock = std::chrono::steady_clock;
+  // Each list names a partition at most once, as find_times() requires.
+  using Searches = std::vector<std::vector<service::TimeLookup>>;
 
   static constexpr std::chrono::milliseconds looks_every{500};
   static constexpr std::chrono::seconds retries_after{30};
@@ -62,6 +65,12 @@ class CompactionRunner::Impl : public std::enable_shared_from_this<Impl> {
     timer_.async_wait(while_alive([this, step](const std::error_code&) { (this->*step)(); }));
   }
 
+  // A search may need the disk, so it is repeated only twenty times within the age that it looks for.
+  static Clock::time_point next_search(std::uint64_t age_ms) {
+    return Clock::now() +
+           std::min<std::chrono::milliseconds>(std::chrono::milliseconds(age_ms / 20), retries_after);
+  }
+
   const replication::Replica& replica() const { return engine_.replica(); }
   bool still_leads() const { return replica().is_established() && replica().promised() == ballot_; }
   const state::Topic& topic_of(const state::Partition& of) const { return *topics_.logs().find(of.topic_id); }
@@ -75,7 +84,8 @@ class CompactionRunner::Impl : public std::enable_shared_from_this<Impl> {
   void end_purge_of(PartitionId id);
   void look();
   std::vector<const state::Partition*> choose_partitions();
-  void begin_passes(const std::vector<compaction::Job::Position>& ends);
+  void find_ends(std::map<PartitionId, Offset> ends, Searches searches);
+  void begin_passes(const std::map<PartitionId, Offset>& ends);
   void append();
   void read();
   void work(const std::vector<service::ReadPosition>& from, service::ReadResult read);
@@ -91,6 +101,8 @@ class CompactionRunner::Impl : public std::enable_shared_from_this<Impl> {
   std::unordered_set<TopicId> compacted_;
   std::unordered_set<PartitionId> failed_;
   std::unordered_map<PartitionId, Clock::time_point> resting_until_;
+  // Until then a partition is chosen only if it is due without the messages that a pass may spare.
+  std::unordered_map<PartitionId, Clock::time_point> aging_until_;
   // The passes that were begun have used up the time until this moment.
   Clock::time_point passes_paid_until_ = Clock::time_point::min();
   Clock::time_point copies_at_;
@@ -126,7 +138,10 @@ void CompactionRunner::Impl::on_decided(const Entry& entry) {
   } else if (const auto* change = std::get_if<SetLog>(&entry.content)) {
     const state::Topic* topic = topics_.logs().find(change->name);
     if (topic == nullptr) return;
-    for (const PartitionId id : topic->partitions) resting_until_.erase(id);
+    for (const PartitionId id : topic->partitions) {
+      resting_until_.erase(id);
+      aging_until_.erase(id);
+    }
     if (!topic->policy.compacts) return void(compacted_.erase(topic->id));
     const bool is_own = replica().is_established() && entry.ballot == replica().promised();
     if (compacted_.insert(topic->id).second && is_own)
@@ -184,31 +199,45 @@ void CompactionRunner::Impl::look() {
   if (compacted_.empty() || !topics_.leadership().is_here() || now_ms == 0) {
     failed_.clear();
     resting_until_.clear();
+    aging_until_.clear();
     return look_later();
   }
   ballot_ = replica().promised();
-  std::vector<compaction::Job::Position> ends;
-  std::vector<service::TimeLookup> young;
+  std::map<PartitionId, Offset> ends;
+  Searches searches;
   for (const state::Partition* partition : choose_partitions()) {
-    const std::uint64_t lag_ms = topic_of(*partition).policy.compact_after_ms;
-    if (lag_ms == 0 || partition->new_copy.exists()) {
-      ends.push_back({partition->id, partition->next});
-      continue;
-    }
-    young.push_back({partition->id, now_ms - std::min(now_ms, lag_ms)});
-    // The search may need the disk, so it is repeated only twenty times within the lag.
-    const std::chrono::milliseconds pause(lag_ms / 20);
-    resting_until_[partition->id] = Clock::now() + std::min<std::chrono::milliseconds>(pause, retries_after);
+    const state::Topic& topic = topic_of(*partition);
+    ends[partition->id] = partition->next;
+    const auto wanted = compaction::end_searches(*partition, topic, now_ms, urgency_of(partition->id));
+    if (wanted.empty()) continue;
+    resting_until_[partition->id] = next_search(topic.policy.compact_after_ms);
+    aging_until_[partition->id] = next_search(compaction::spared_ms(topic.policy));
+    searches.resize(std::max(searches.size(), wanted.size()));
+    for (std::size_t at = 0; at < wanted.size(); ++at)
+      searches[at].push_back({partition->id, wanted[at].since_ms, wanted[at].from});
   }
-  auto on_times = [this, ends, young](const auto& times) {
-    auto all = ends;
-    for (std::size_t at = 0; times && at < young.size(); ++at) {
+  find_ends(std::move(ends), std::move(searches));
+}
+
+// Lowers the ends to the offsets that the searches find.
+void CompactionRunner::Impl::find_ends(std::map<PartitionId, Offset> ends, Searches searches) {
+  if (searches.empty()) return begin_passes(ends);
+  const std::vector<service::TimeLookup> young = std::move(searches.back());
+  searches.pop_back();
+  auto on_times = [this, ends = std::move(ends), searches = std::move(searches), young,
+                   purge = purge_](const auto& times) {
+    // A purge that has begun meanwhile must not take the spared messages for ones that it cannot compact.
+    if (!times || purge != purge_) return look_later();
+    auto lowered = ends;
+    for (std::size_t at = 0; at < young.size(); ++at) {
+      const PartitionId id = young[at].partition;
       const service::OffsetAndTime& time = (*times)[at];
-      if (time.error == service::ReadError::none) all.push_back({young[at].partition, time.offset});
-      if (time.error == service::ReadError::unreadable)
-        fail(young[at].partition, "the leader cannot read it");
+      if (time.error == service::ReadError::unreadable) fail(id, "the leader cannot read it");
+      if (time.error != service::ReadError::none) lowered.erase(id);
+      if (const auto end = lowered.find(id); end != lowered.end())
+        end->second = std::min(end->second, time.offset);
     }
-    begin_passes(all);
+    find_ends(std::move(lowered), searches);
   };
   topics_.find_times(young, service::own_work, while_alive(std::move(on_times)));
 }
@@ -221,7 +250,14 @@ std::vector<const state::Partition*> CompactionRunner::Impl::choose_partitions()
   const auto is_due = [&](const state::Partition& partition, const TopicPolicy& policy) {
     return compaction::is_due(partition, policy, partition.next, now_ms, urgency_of(partition.id));
   };
-  std::erase_if(resting_until_, [now](const auto& resting) { return resting.second <= now; });
+  const auto is_aging = [&](const state::Partition& partition, const state::Topic& topic) {
+    if (!aging_until_.contains(partition.id)) return false;
+    const compaction::Urgency urgency = urgency_of(partition.id);
+    return !compaction::is_due(partition, topic.policy, compaction::first_spared(partition, topic, urgency),
+                               now_ms, urgency);
+  };
+  for (auto* pauses : {&resting_until_, &aging_until_})
+    std::erase_if(*pauses, [now](const auto& pause) { return pause.second <= now; });
   std::erase_if(failed_, [&](PartitionId id) {
     const state::Partition* partition = topics.find(id);
     return partition == nullptr || !is_due(*partition, topic_of(*partition).policy);
@@ -233,7 +269,8 @@ std::vector<const state::Partition*> CompactionRunner::Impl::choose_partitions()
       const state::Partition* partition = topics.find(id);
       const bool needs_pass = is_due(*partition, topic.policy);
       if (!needs_pass) end_purge_of(id);
-      if (needs_pass && !resting_until_.contains(id)) due.push_back(partition);
+      if (needs_pass && !resting_until_.contains(id) && !is_aging(*partition, topic))
+        due.push_back(partition);
     }
   }
   passes_paid_until_ = std::max(passes_paid_until_, now - saved_passes_max * time_per_pass);
@@ -247,7 +284,7 @@ std::vector<const state::Partition*> CompactionRunner::Impl::choose_partitions()
   return due;
 }
 
-void CompactionRunner::Impl::begin_passes(const std::vector<compaction::Job::Position>& ends) {
+void CompactionRunner::Impl::begin_passes(const std::map<PartitionId, Offset>& ends) {
   const std::uint64_t now_ms = replica().agreed_ms();
   for (const auto& [id, end] : ends) {
     const state::Partition* partition = topics_.logs().find(id);

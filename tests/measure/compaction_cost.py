@@ -121,7 +121,7 @@ def compact_the_rest(system: System, obsolete_offset: int) -> None:
 
 
 def compaction(system: System, given: argparse.Namespace) -> None:
-    make_topic(system.addresses, "users", 1, {"cleanup.policy": "compact"})
+    make_topic(system.addresses, "users", 1, {"cleanup.policy": "compact", "segment.bytes": str(SEGMENT_BYTES)})
     leader = system.leader
 
     def live_mib() -> float:

@@ -72,6 +72,18 @@ class Compaction(WithPrograms, BackupTest):
         until(lambda: self.read_by_kcat("other") == ["2"], "the topic with the short lag is compacted")
         self.assertEqual([0, 1], offsets(node))
 
+    def test_the_newest_messages_are_spared_up_to_the_size_of_a_segment(self) -> None:
+        """A consumer that read up to the end offset that it had looked up missed the keys that were replaced since."""
+        [node] = self.cluster.start(1)
+        configure(node, "users", {"cleanup.policy": "compact"})
+        configure(node, "other", {"cleanup.policy": "compact", "segment.bytes": "1000000"})
+        for topic in ("users", "other"):
+            for _ in range(10):
+                call(node, "POST", f"topics/{topic}/messages?key=k", "v" * 400_000)
+        until(lambda: self.read_by_kcat("other", "-f", "%o\n")[0] != "0", "the topic with small segments is compacted")
+        self.assertEqual(["7", "8", "9"], self.read_by_kcat("other", "-f", "%o\n")[-3:])
+        self.assertEqual(list(range(10)), offsets(node))
+
     def test_a_read_that_a_pass_overtakes_has_every_key(self) -> None:
         """An export had neither the old value of a key, which was removed, nor the new one after its end."""
         [node] = self.cluster.start(1)

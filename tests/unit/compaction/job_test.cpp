@@ -286,7 +286,8 @@ TEST(CompactionSchedule, APassIsDueWhenTheNewBytesReachThoseOfTheCopyOrTheLagIsO
   const auto is_due_in = [&](std::uint64_t ms) {
     return is_due(topic.partition(), topic.policy(), topic.partition().next, topic.now_ms + ms);
   };
-  const std::uint64_t lag_ms = topic.policy().compact_within_ms;
+  // A message that a pass has only just spared is already that old.
+  const std::uint64_t lag_ms = topic.policy().compact_within_ms - spared_ms_max;
   const std::string large(new_bytes_min * 2 / 3, 'x');
   EXPECT_FALSE(is_due_in(lag_ms));
   topic.produce(one, {{"a", large}});
@@ -323,6 +324,46 @@ TEST(CompactionSchedule, AnExplicitSegmentTimeHastensThePassOfADirtyPartition) {
   topic.set_policy("compact\nmin.cleanable.dirty.ratio=0.001\nsegment.ms=100");
   EXPECT_FALSE(is_due_in(1000));
   EXPECT_TRUE(is_due_in(segment_ms_min));
+}
+
+TEST(CompactionSchedule, APassSparesTheNewestHourUnlessTheTopicAsksForLess) {
+  constexpr std::uint64_t now_ms = 10 * spared_ms_max;
+  using Ages = std::vector<std::uint64_t>;
+  Topic topic;
+  topic.produce(one, {{"a", "1"}});
+  const auto ages_with = [&](const std::string& configs, Urgency urgency = Urgency::usual) {
+    topic.set_policy("compact\n" + configs);
+    Ages ages;
+    for (const EndSearch& search :
+         end_searches(topic.partition(), *topic.state.logs().find("users"), now_ms, urgency))
+      ages.push_back(now_ms - search.since_ms);
+    return ages;
+  };
+  EXPECT_EQ(ages_with("segment.ms=604800000"), Ages{spared_ms_max});
+  EXPECT_EQ(ages_with("segment.ms=100"), Ages{100});
+  EXPECT_EQ(ages_with("max.compaction.lag.ms=1000"), Ages{500});
+  EXPECT_EQ(ages_with("max.compaction.lag.ms=1"), Ages{});
+  EXPECT_EQ(ages_with("min.compaction.lag.ms=7"), (Ages{7, spared_ms_max}));
+  EXPECT_EQ(ages_with("min.compaction.lag.ms=7200000"), Ages{7'200'000});
+  EXPECT_EQ(ages_with("min.compaction.lag.ms=7", Urgency::purge), Ages{7});
+  EXPECT_EQ(ages_with("min.compaction.lag.ms=7", Urgency::full_disk), Ages{7});
+}
+
+TEST(CompactionSchedule, APassSparesAtMostASegmentAndAQuarterOfTheRetention) {
+  Topic topic;
+  topic.produce(one, {{"a", "1"}});
+  topic.run_pass();
+  const std::uint64_t before = topic.partition().bytes;
+  for (int left = 20; left > 0; --left) topic.produce(one, {{"a", std::string(1000, 'x')}});
+  const std::string fifth = std::to_string((topic.partition().bytes - before) / 5);
+  const auto first_with = [&](const std::string& policy) {
+    topic.set_policy(policy);
+    return first_spared(topic.partition(), *topic.state.logs().find("users"), Urgency::usual);
+  };
+  EXPECT_EQ(first_with("compact"), 1U);
+  EXPECT_EQ(first_with("compact\nsegment.bytes=" + fifth), 17U);
+  EXPECT_EQ(first_with("compact\nretention.bytes=" + fifth), 1U);
+  EXPECT_EQ(first_with("compact,delete\nretention.bytes=" + fifth), 20U);
 }
 
 TEST(CompactionThinning, ARebuiltBatchKeepsCodecProducerTimesAndHeaders) {

@@ -22,6 +22,7 @@ inline void PrintTo(const Scenario& scenario, std::ostream* out) { *out << scena
 
 std::vector<Scenario> bad_day_scenarios();
 std::vector<Scenario> client_scenarios();
+std::vector<Scenario> compaction_scenarios();
 std::vector<Scenario> damage_scenarios();
 std::vector<Scenario> degraded_scenarios();
 std::vector<Scenario> disk_scenarios();
