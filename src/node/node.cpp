@@ -112,6 +112,7 @@ Node::Node(asio::io_context& io, const Options& options, storage::DataDirectory&
       engine_(io, core_options(options, identity_, store), stable, store, engine_events()),
       repairs_(io, engine_, [this] { on_readable(); }),
       compactor_(io, own_.id, engine_, engine_events().send, [this] { on_readable(); }),
+      copies_(engine_, directory.path(), identity_),
       catch_up_(identity_.id),
       member_states_(
           own_.id, own_.outside_address, own_.rack, options.heartbeat,
@@ -227,7 +228,7 @@ Dispatcher::Events Node::dispatcher_events() {
     engine_.step()->on_scarce_space(from, heartbeat.report.is_space_scarce);
     engine_.step()->on_scarce_space(own_.id, service_.own_report().is_space_scarce);
   };
-  events.purge_files = [this](Index index) { return compactor_.purge(index); };
+  events.purge_files = [this](Index index) { return copies_.purge(compactor_.purge(index)); };
   events.on_silent = [this](NodeId peer) {
     peers_.on_silent(peer);
     link_watch_.links().on_closed(peer);
@@ -298,6 +299,7 @@ void Node::on_step() {
                                    uplink_.always_spreads());
   service_.on_step();
   compactor_.on_step();
+  if (!departure_) copies_.on_step(member_states_);
   notices_.on_step(engine_.replica());
   catch_up_.on_step(engine_.replica(), engine_.store(), member_states_.own_state(),
                     member_states_.committed());
@@ -462,10 +464,11 @@ void Node::on_departed(Departure::Result result) {
   if (result == Departure::Result::left) {
     mark(storage::Membership::left);
     constexpr std::uint64_t mib = 1024 * 1024;
-    log::info(
-        "left the cluster. A next start joins it as a new member, and keeps the " +
-        std::to_string(bytes_on_disk(directory_.path()) / mib) + " MiB in " + directory_.path().string() +
-        " as a copy. To restart a node as the same member, stop it with SIGTERM: kill, or systemctl stop");
+    log::info("left the cluster. A next start joins it as a new member, and keeps the " +
+              std::to_string(bytes_on_disk(directory_.path()) / mib) + " MiB in " +
+              directory_.path().string() +
+              " until it has caught up. To restart a node as the same member, stop it with SIGTERM: kill, or "
+              "systemctl stop");
   } else if (result == Departure::Result::stopped) {
     if (identity_.membership == storage::Membership::leaving) write_membership(storage::Membership::member);
     log::info(is_dev_ ? "stopped; the temporary data is removed"

@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "node/copy_disposal.hpp"
 #include "node/departure.hpp"
 #include "node/dispatcher.hpp"
 #include "node/engine/compactor.hpp"
@@ -125,6 +126,7 @@ class Node {
   Engine engine_;
   Repairs repairs_;
   Compactor compactor_;
+  CopyDisposal copies_;
   CatchUp catch_up_;
   MemberStates member_states_;
   Uplink uplink_;

@@ -13,7 +13,6 @@
 #include "login/login_service.hpp"
 #include "node/descriptors.hpp"
 #include "node/dev_mode.hpp"
-#include "node/joining/kept_copies.hpp"
 #include "node/joining/start_check.hpp"
 #include "node/report/log.hpp"
 #include "node/report/story.hpp"
@@ -314,7 +313,6 @@ void Program::start_node() {
             (stable.last() == 0 ? ", joined" : ""));
   if (const auto text = listening_warning(options_, listens_on_); !text.empty()) log::warn(text);
   if (!options_.data_directory_is_given) places_.note(data_.directory().path());
-  if (const auto text = in_words(copies_of(data_.directory().path())); !text.empty()) log::info(text);
   file_watch_.emplace(data_.directory(), *opened.store);
   if (logins_) logins_->keep_keys_in(data_.directory().path());
   Node::Events events;

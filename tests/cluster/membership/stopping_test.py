@@ -121,7 +121,9 @@ class Sigint(SharedClusterTest):
             node.start()
         gone.start("--clusterip", others[0].address)
         until(lambda: gone.status()["id"] == 4, "it joins with the next id")
-        self.assertTrue((gone.directory / f"data.left-{gone.id}").exists(), list(gone.directory.iterdir()))
+        copy = gone.directory / f"data.left-{gone.id}"
+        until(lambda: f"has deleted its former data in {copy}" in gone.said(), "it has caught up")
+        self.assertFalse(copy.exists())
         gone.id = 4
         self.cluster.wait_until_whole(3)
 

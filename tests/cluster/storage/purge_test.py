@@ -3,7 +3,8 @@ import json
 import subprocess
 
 from case import ClusterTest
-from harness.cluster import Node
+from harness.cluster import SIGINT, Node
+from harness.waiting import until
 from logs_restored_test import call
 
 
@@ -52,3 +53,25 @@ class Purge(ClusterTest):
         for node in self.cluster.nodes:
             self.assertEqual("KEPT-RECORD;\n", self.ctl("tail", "--topic", "users", "--from", "earliest", at=node))
             self.assertEqual("KEPT-VALUE;", self.ctl("get", "key", at=node).strip())
+
+    def test_fails_while_a_former_members_data_has_the_only_copy_of_a_message(self) -> None:
+        """A member without retention flags that left and rejoined has only what the leader has kept."""
+        leader = self.cluster.add_node("--retain-age", "1s")
+        learner = self.cluster.new_node().start("--learner", "--clusterip", leader.address, *self.cluster.flags)
+        until(learner.leader_id, "the learner has joined")
+        self.ctl("append", "--topic", "orders", "KEPT-ORDER;")
+        # A purge closes the segment, which can then expire.
+        self.ctl("purge", "--yes")
+        until(lambda: "KEPT" not in self.ctl("tail", "--topic", "orders", "--local", at=leader), "the message expires")
+        learner.stop(SIGINT)
+        learner.start()
+        copy = learner.directory / "data.left-2"
+        until(lambda: f"rm -r {copy}" in learner.said(), "the node says why it keeps its former data")
+        done = self.cluster.ctl("purge", "--yes", "--timeout", "2s", at=leader)
+        self.assertEqual(1, done.returncode)
+        self.assertIn(f"rm -r {copy}", done.stdout.decode())
+        self.assertTrue((copy / "log").is_dir())
+
+        call(leader, "DELETE", "topics/orders")
+        self.ctl("purge", "--yes", at=leader)
+        self.assertFalse(copy.exists())

@@ -41,7 +41,9 @@ class Volume(ClusterTest):
             self.node.stop(SIGINT)
             self.node.start()
             self.is_back_as(old_id + 1)
-            self.assertTrue((self.node.data / f"aside-{old_id}-1" / "log").is_dir(), list(self.node.data.iterdir()))
+            copy = self.node.data / f"aside-{old_id}-1"
+            until(lambda: f"has deleted its former data in {copy}" in self.node.said(), "it has caught up")
+            self.assertFalse(copy.exists())
 
     def test_of_a_node_that_was_removed_takes_it_with_rejoin(self):
         removed = self.cluster.ctl("remove", "2", at=self.first)

@@ -81,5 +81,25 @@ TEST_F(Places, CopiesOfAllLeavesAreCountedAndNothingElse) {
   EXPECT_THAT(in_words(copies), HasSubstr("rm -r " + inside.string() + " " + beside.string()));
 }
 
+TEST_F(Places, OnlyTheNodesOwnCopiesOfEarlierMembersOfTheSameClusterAreDeleted) {
+  make_data(work);
+  const auto beside = make_data(work.string() + ".left-1", storage::Membership::left);
+  const auto inside = make_data(work / "aside-1-1", storage::Membership::left);
+  const auto of_rejoin = make_data(work / "aside-1-2");
+  const auto of_operator = make_data(work.string() + ".left-1.bak", storage::Membership::left);
+  const auto dated = make_data(work.string() + ".left-1.20270105", storage::Membership::left);
+  storage::Identity member;
+  member.id = NodeId{2};
+  storage::Identity restored = member;
+  restored.cluster = "restored";
+  EXPECT_THAT(delete_redundant_copies(work, restored, {}).foreign, HasSubstr("2 copies"));
+  const Disposed kept = delete_redundant_copies(work, member, {{PartitionId{1}, 100, "orders"}});
+  EXPECT_THAT(kept.problem, HasSubstr("orders"));
+  EXPECT_THAT(kept.problem, HasSubstr("rm -r " + beside.string()));
+  EXPECT_THAT(delete_redundant_copies(work, member, {}).deleted, ElementsAre(inside, beside));
+  EXPECT_FALSE(fs::exists(beside) || fs::exists(inside));
+  EXPECT_TRUE(fs::exists(of_rejoin) && fs::exists(of_operator) && fs::exists(dated));
+}
+
 }  // namespace
 }  // namespace bellwether::node::places_test
