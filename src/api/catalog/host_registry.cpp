@@ -12,10 +12,6 @@ namespace {
 // Only another writer that keeps changing the host can use up so many steps.
 constexpr std::size_t host_steps_max = 1'000;
 constexpr std::size_t measured_services_max = 64;
-// An agent renews its host every 3 s, so after this time it has missed a renewal.
-constexpr std::uint64_t silent_after_ms = 4'500;
-// The leader adds a quarter to the TTL (SE6).
-constexpr std::uint64_t host_lifetime_ms = host_ttl_ms + host_ttl_ms / 4;
 
 bool has_many_services(const state::Store& store, NodeId node) {
   return count_services_at_external_node(store, node) > measured_services_max;
@@ -161,31 +157,7 @@ void Registry::end_sessions_of_host(const std::string& name, const std::string& 
   OnHost end = [this, node = external_id_of(name), done](const std::optional<Host>& /*host*/) {
     end_bound_sessions(node, done);
   };
-  auto refused = [this, node = external_id_of(name),
-                  tell = noting_rival(name, address, std::move(done))](const auto& result) {
-    if (!result && result.error().code == ErrorCode::id_in_use) withdraw_services_if_silent(node);
-    tell(result);
-  };
-  look_up_host(name, address, grant, std::move(refused), std::move(end));
-}
-
-// A rebooted agent at another address is either this host, or a copy of its disk. So the name and the locks stay until the
-// host is critical. Withdrawing the services is safe in both cases, because a living agent announces them again.
-void Registry::withdraw_services_if_silent(NodeId node) {
-  const auto host = find_host(service_.store()->snapshot(), node);
-  if (!host || !host->is_alive()) return;
-  service_.store()->ask_time_left(host->session, service::own_work, [this, node](const auto& left_ms) {
-    if (!left_ms || left_ms->value_or(host_ttl_ms) + silent_after_ms > host_lifetime_ms) return;
-    Task task;
-    task.places = [node](const state::Store& store) { return places_of_host(store, node); };
-    task.has_many_places = [node](const state::Store& store) { return has_many_services(store, node); };
-    task.plan = [](const state::Store& /*store*/, std::vector<Instance> found) {
-      // This plan only removes the services that are not wanted, and none is.
-      return plan_host_in_full_store(std::move(found), {Instance()});
-    };
-    change_until_equal(
-        std::make_shared<const Task>(std::move(task)), [](const auto&) {}, host_steps_max);
-  });
+  look_up_host(name, address, grant, noting_rival(name, address, std::move(done)), std::move(end));
 }
 
 // Each step ends a few sessions, and the last one finds none.

@@ -147,7 +147,6 @@ class Registry {
   void change_until_equal(const std::shared_ptr<const Task>& task, Done done, std::size_t steps_left);
   void revive_host(const Host& host, Done done);
   void end_bound_sessions(NodeId host, Done done);
-  void withdraw_services_if_silent(NodeId node);
   // Returns `done`, after a step that records the agent at this address as a rival if the name is refused to
   // it.
   Done noting_rival(const std::string& name, const std::string& address, Done done);

@@ -283,16 +283,5 @@ TEST_F(HostsTest, ALivingHostMovesOnlyFromTheAddressThatItsAgentNames) {
   EXPECT_THAT(listed("session/list", "/Name"), ElementsAre("bound"));
 }
 
-TEST_F(HostsTest, ARebootAtAnotherAddressWithdrawsOnlyTheServicesOfASilentHost) {
-  announce("web1", service("web"));
-  put("/v1/session/create", R"({"Node":"web1","Name":"bound"})");
-  EXPECT_EQ(call(Method::remove, "/v1/hosts/web1?sessions&address=192.0.2.2").status, 409);
-  EXPECT_THAT(passing(), ElementsAre("web"));
-  node.keys.time_left = [](const Session& session) { return session.ttl_ms - 5'000; };
-  EXPECT_EQ(call(Method::remove, "/v1/hosts/web1?sessions&address=192.0.2.2").status, 409);
-  EXPECT_THAT(passing(), IsEmpty());
-  EXPECT_THAT(listed("session/list", "/Name"), ElementsAre("bound"));
-}
-
 }  // namespace
 }  // namespace bellwether::consul::hosts_test
