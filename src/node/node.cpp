@@ -264,10 +264,10 @@ OtherClusters::Events Node::contact_events() {
 
 void Node::on_installed(const replication::Snapshot& snapshot) {
   service_.on_installed();
-  if (engine_.replica().keeps_archive())
-    return log::info("a snapshot has replaced the log up to entry " + std::to_string(snapshot.index));
-  log::info("a snapshot has replaced the log up to message " + std::to_string(snapshot.next_offset()) +
-            ": the messages before it are not kept here" + (printer_ ? ", nor printed" : ""));
+  const std::string text = "a snapshot has replaced the log up to entry " + std::to_string(snapshot.index);
+  if (engine_.replica().keeps_archive()) return log::info(text);
+  log::info(text + ": the earlier messages of all topics are not kept here" +
+            (printer_ ? ", nor printed" : ""));
 }
 
 void Node::on_decided(const replication::DecidedEntry& decided) {
