@@ -323,7 +323,7 @@ Registry::Places Registry::just(Place place) {
   return [place = std::move(place)](const state::Store&) { return std::vector{place}; };
 }
 
-void Registry::add(Service service, std::vector<NewCheck> checks, bool replaces_checks, Cost size,
+void Registry::add(Service service, std::vector<NewCheck> checks, Replaces replaces, Cost size,
                    std::string_view client, const GrantPtr& grant, Done done) {
   for (const NewCheck& check : checks | std::views::take(checks_max))
     done = after_first_report(check, std::move(done));
@@ -333,8 +333,17 @@ void Registry::add(Service service, std::vector<NewCheck> checks, bool replaces_
   for (NewCheck& added : checks) added.check.source = service.source;
   const Origin origin = origin_of(service, client, members);
   auto plan = [members = std::move(members), origin, service = std::move(service), checks = std::move(checks),
-               replaces_checks](const state::Store& store, std::vector<Instance> found) {
-    return plan_to_add(store, std::move(found), members, service, origin, checks, replaces_checks);
+               replaces](const state::Store& store, std::vector<Instance> found) -> Planned {
+    const auto is_other = [&](const Instance& each) {
+      return each.member == members.self &&
+             (each.service.address != service.address || each.service.port != service.port);
+    };
+    if (!replaces.address && std::ranges::any_of(found, is_other)) {
+      return tl::unexpected(refusal(ErrorCode::id_in_use,
+                                    "an instance with another address or port has this id",
+                                    "Give each instance an id of its own"));
+    }
+    return plan_to_add(store, std::move(found), members, service, origin, checks, replaces.checks);
   };
   change({grant, std::move(places), std::move(plan), size}, std::move(done));
 }

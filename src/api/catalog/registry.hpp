@@ -58,6 +58,12 @@ class Registry {
     Service service;
     std::vector<NewCheck> checks;
   };
+  // What a registration may replace if its id is registered already.
+  struct Replaces {
+    bool checks = false;
+    // If false, the registration is refused while the instance at this member has another address or port.
+    bool address = true;
+  };
   // This map has the ids of services, each with the ids of some of its checks.
   using CheckIds = std::map<std::string, std::vector<std::string>>;
   // Gets false if there is no such service or check.
@@ -71,9 +77,9 @@ class Registry {
   explicit Registry(service::Service& service) : service_(service) {}
 
   // Adds the service with these checks, or replaces the one with this id. A check that it had already keeps its health, and one
-  // that is not named again stays, unless `replaces_checks`. An instance at another member moves here if it belongs to the same
+  // that is not named again stays, unless `replaces.checks`. An instance at another member moves here if it belongs to the same
   // program (origin.hpp). `size` is that of the service with these checks, and `client` is the caller's IP address.
-  void add(Service service, std::vector<NewCheck> checks, bool replaces_checks, Cost size,
+  void add(Service service, std::vector<NewCheck> checks, Replaces replaces, Cost size,
            std::string_view client, const service::GrantPtr& grant, Done done);
   // This and the next calls mean the instance at this member, or else the only one in the cluster. But a member that had such an
   // instance itself leaves that of another one alone, unless `is_forced` or the same client has registered it (SV9).

@@ -127,13 +127,15 @@ void AgentCalls::answer(const http::Request& request, const http::Target& target
 }
 
 void AgentCalls::register_service(const http::Request& request, std::string_view query, Reply done) {
-  const bool replaces_checks = http::query_value(query, "replace-existing-checks").has_value();
-  auto add = [this, replaces_checks, client = request.client, grant = request.grant,
-              bytes = request.body().size(), done = std::move(done)](auto read) {
+  const catalog::Registry::Replaces replaces{
+      .checks = http::query_value(query, "replace-existing-checks").has_value(),
+      .address = !http::query_value(query, "keep-address").has_value()};
+  auto add = [this, replaces, client = request.client, grant = request.grant, bytes = request.body().size(),
+              done = std::move(done)](auto read) {
     if (auto* refusal = std::get_if<http::Response>(&read)) return done(std::move(*refusal));
     auto& [service, checks] = std::get<ServiceRegistration>(read);
     for (auto& one : checks) one.check.client = client;
-    registry_.add(std::move(service), std::move(checks), replaces_checks, {.bytes = bytes}, client, grant,
+    registry_.add(std::move(service), std::move(checks), replaces, {.bytes = bytes}, client, grant,
                   answered(done, {}));
   };
   read_body(service_.workers(), request, read_service, std::move(add));

@@ -150,13 +150,16 @@ int run_register(const Options& options) {
   const ListedInstance* former = agent->own_in(*before, id);
   if (const auto same = check_same_instance(*agent, service, former); !same)
     return not_done(same.error().what);
-  const auto registered = agent->ask({.method = "PUT",
-                                      .target = "/v1/agent/service/register?replace-existing-checks",
-                                      .body = registration_of(service)});
+  // Another command may register the first instance in the meantime.
+  const std::string condition = service.id.empty() && former == nullptr ? "&keep-address" : "";
+  const auto registered =
+      agent->ask({.method = "PUT",
+                  .target = "/v1/agent/service/register?replace-existing-checks" + condition,
+                  .body = registration_of(service)});
   if (!registered) return not_done(registered.error().what);
   const ListedInstances after = agent->instances_called(id).value_or(ListedInstances());
   const ListedInstance* present = agent->own_in(after, id);
-  // A registration has no condition, so another command may have replaced this instance in the meantime.
+  // A member of 0.3.0 ignores the condition, so another command may have replaced this instance.
   if (const auto same = check_same_instance(*agent, service, present);
       !same && same.error().code == std::errc::file_exists)
     return not_done(same.error().what);

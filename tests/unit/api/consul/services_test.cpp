@@ -19,6 +19,15 @@ class ServicesTest : public FrontEndTest {
   std::size_t count_sessions() const { return node.keys.store.sessions().size(); }
 };
 
+TEST_F(ServicesTest, ARegistrationThatKeepsTheAddressReplacesNoOtherInstance) {
+  const std::string target = "/v1/agent/service/register?keep-address";
+  EXPECT_EQ(put(target, R"({"Name":"web","Address":"192.0.2.1"})").status, 200);
+  EXPECT_EQ(put(target, R"({"Name":"web","Address":"192.0.2.1","Tags":["v2"]})").status, 200);
+  EXPECT_EQ(put(target, R"({"Name":"web","Address":"192.0.2.2"})").status, 409);
+  EXPECT_EQ(put(target, R"({"Name":"web","Address":"192.0.2.1","Port":81})").status, 409);
+  EXPECT_THAT(passing("web"), HasSubstr("v2"));
+}
+
 TEST_F(ServicesTest, AServiceIsListedInAllForms) {
   register_service(
       R"({"Name":"web","ID":"web-1","Tags":["v1"],"Port":80,"Address":"10.0.0.9","Meta":{"a":"b"}})");
