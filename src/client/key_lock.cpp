@@ -11,7 +11,6 @@
 #include "base/json_text.hpp"
 #include "base/printable.hpp"
 #include "base/utf8.hpp"
-#include "client/http_client.hpp"
 
 namespace bellwether::client {
 namespace {
@@ -22,12 +21,6 @@ constexpr std::uint64_t flags_of_holders_name = 0x6c6f636b6564;  // "locked"
 // The name of a session begins with one of these texts, in the order of KeyLock::Holder.
 constexpr std::array<std::string_view, 2> fronts_of_session_names = {"bellwetherctl lock on ",
                                                                      "bellwether::Lead on "};
-
-tl::unexpected<Error> refusal_of_lock(const HttpAnswer& answer) {
-  const bool passes = verdict_on(answer) != HttpVerdict::served;
-  return failure(passes ? std::errc::resource_unavailable_try_again : std::errc::permission_denied,
-                 reason_of(answer));
-}
 
 // Returns the transaction that locks or unlocks a key if it was last modified at that revision, or with 0 if it is not there.
 std::string conditional_lock(bool locks, const std::string& key, std::uint64_t modified,
@@ -47,13 +40,9 @@ std::string session_to_open(const std::string& name, std::chrono::milliseconds t
   return R"({"Name":")" + json_escaped(name) + R"(","TTL":")" + std::to_string(ttl.count()) + "ms\"}";
 }
 
-// Returns the text at this place of an answer, or an empty one.
-std::string text_in_answer(const std::string& body, const char* pointer) {
-  try {
-    return nlohmann::json::parse(body).at(nlohmann::json::json_pointer(pointer));
-  } catch (const nlohmann::json::exception&) {
-    return {};
-  }
+// A name that an older release has left behind cannot be told from a value, so it stays.
+bool has_own_value(const LockEntry& entry) {
+  return entry.flags != flags_of_holders_name && (entry.flags != 0 || !entry.value.empty());
 }
 
 }  // namespace
@@ -77,18 +66,14 @@ bool is_refused(const Error& error) {
   return error.code == std::errc::permission_denied || error.code == std::errc::operation_not_permitted;
 }
 
-// A name that an older release has left behind cannot be told from a value, so it stays.
-bool KeyLock::Entry::has_value() const {
-  return flags != flags_of_holders_name && (flags != 0 || !value.empty());
-}
-
-KeyLock::KeyLock(std::string key, std::chrono::milliseconds ttl, Holder holder, Ask ask)
+KeyLock::KeyLock(std::string key, std::chrono::milliseconds ttl, Holder holder, AskMember ask)
     : key_(std::move(key)),
       path_(path_of_key(key_)),
       ttl_(ttl),
       holder_(holder),
       ask_(std::move(ask)),
-      own_name_(name_of_machine() + " " + std::to_string(::getpid())) {}
+      own_name_(name_of_machine() + " " + std::to_string(::getpid())),
+      barrier_(key_, ttl, ask_) {}
 
 asio::awaitable<Result<HttpAnswer>> KeyLock::ask(const char* method, std::string target, std::string body) {
   return ask_({.method = method, .target = std::move(target), .body = std::move(body)}, {});
@@ -101,23 +86,10 @@ asio::awaitable<Result<bool>> KeyLock::read() {
 
 // Takes over the key as a member has told it, and returns whether it is held.
 Result<bool> KeyLock::note(const Result<HttpAnswer>& answer) {
-  if (!answer) return tl::unexpected(answer.error());
-  if (answer->status != 200 && answer->status != 404) return refusal_of_lock(*answer);
+  Result<LockEntry> entry = lock_entry_in(answer);
+  if (!entry) return tl::unexpected(entry.error());
   index_ = index_of(*answer);
-  entry_ = {};
-  if (answer->status == 404) return false;
-  try {
-    const nlohmann::json json = nlohmann::json::parse(answer->body).at(0);
-    Entry entry;
-    entry.modified = json.at("ModifyIndex");
-    entry.flags = json.at("Flags");
-    if (!json.at("Value").is_null()) entry.value = json.at("Value");
-    entry.session = json.value("Session", "");
-    entry_ = std::move(entry);
-  } catch (const nlohmann::json::exception&) {
-    return failure(std::errc::permission_denied,
-                   "the response is not a key-value entry. Is the address that of a Bellwether node?");
-  }
+  entry_ = *std::move(entry);
   return !session_.empty() && entry_.session == session_;
 }
 
@@ -135,8 +107,10 @@ asio::awaitable<Result<void>> KeyLock::open_session() {
 
 // Locks or unlocks the key, if it is still as it was read. Otherwise nothing is changed, and the result is false.
 asio::awaitable<Result<bool>> KeyLock::change(bool locks) {
-  const std::string value = entry_.has_value() ? entry_.value : locks ? to_base64(own_name_) : std::string();
-  const std::uint64_t flags = entry_.has_value() ? entry_.flags : locks ? flags_of_holders_name : 0;
+  const std::string value = has_own_value(entry_) ? entry_.value
+                            : locks               ? to_base64(own_name_)
+                                                  : std::string();
+  const std::uint64_t flags = has_own_value(entry_) ? entry_.flags : locks ? flags_of_holders_name : 0;
   // JSON has no words for a key that is not UTF-8. So a value that somebody stores there at this very moment may be lost.
   const bool is_checked = is_utf8(key_);
   std::string target =
@@ -151,19 +125,30 @@ asio::awaitable<Result<bool>> KeyLock::change(bool locks) {
 }
 
 asio::awaitable<Result<bool>> KeyLock::try_to_take() {
+  Result<bool> is_held = co_await lock();
+  if (!is_held || !*is_held) co_return is_held;
+  is_held = co_await barrier_.raise(EtcdBarrier::Others::replace);
+  // An etcd client has come between the look at the name and the barrier.
+  if (is_held && !*is_held) co_await unlock();
+  co_return is_held;
+}
+
+asio::awaitable<Result<bool>> KeyLock::lock() {
   // The session of an earlier try may have ended since.
   if (!session_.empty() && BootClock::now() >= next_renewal()) {
-    const Result<bool> lives = co_await renew();
+    const Result<bool> lives = co_await renew_session();
     if (!lives) co_return lives;
     if (!*lives) session_.clear();
   }
   Result<bool> is_held = co_await read();
   for (int i = 0; i < tries_at_once_max && is_held && entry_.session.empty(); ++i) {
+    const Result<bool> is_free = co_await barrier_.is_name_free();
+    if (!is_free || !*is_free) co_return is_free;
     if (session_.empty()) {
       const Result<void> opened = co_await open_session();
       if (!opened) co_return tl::unexpected(opened.error());
     }
-    has_value_ = entry_.has_value();
+    has_value_ = has_own_value(entry_);
     const Result<bool> taken = co_await change(true);
     if (!taken || *taken) co_return taken;
     const std::uint64_t before = entry_.modified;
@@ -175,13 +160,24 @@ asio::awaitable<Result<bool>> KeyLock::try_to_take() {
 }
 
 asio::awaitable<Result<std::string>> KeyLock::other_holder() {
-  if (entry_.session.empty()) co_return std::string();
+  if (!is_held_by_other()) co_return std::string(barrier_.has_found_holder() ? "an etcd client" : "");
   const Result<HttpAnswer> answer = co_await ask("GET", "/v1/session/info/" + entry_.session);
   const std::string name = answer ? text_in_answer(answer->body, "/0/Name") : std::string();
   co_return holder_in_words(name, from_base64(entry_.value).value_or(""));
 }
 
+// The tenure grows only once the barrier is renewed, too.
 asio::awaitable<Result<bool>> KeyLock::renew() {
+  const BootClock::time_point before = renewed_;
+  Result<bool> lives = co_await renew_session();
+  if (!lives || !*lives || is_held_by_other()) co_return lives;
+  const BootClock::time_point renewed = std::exchange(renewed_, before);
+  lives = co_await barrier_.raise(EtcdBarrier::Others::leave);
+  if (lives && *lives) renewed_ = renewed;
+  co_return lives;
+}
+
+asio::awaitable<Result<bool>> KeyLock::renew_session() {
   const auto asked = BootClock::now();
   const Result<HttpAnswer> answer = co_await ask("PUT", "/v1/session/renew/" + session_);
   if (!answer) co_return tl::unexpected(answer.error());
@@ -198,18 +194,24 @@ asio::awaitable<Result<bool>> KeyLock::watch(std::chrono::milliseconds how_long)
   co_return note(answer);
 }
 
-asio::awaitable<Result<void>> KeyLock::release() {
-  if (session_.empty()) co_return Result<void>();
+asio::awaitable<void> KeyLock::unlock() {
+  co_await barrier_.lower();
   for (int i = 0; i < tries_at_once_max; ++i) {
     const Result<bool> is_held = co_await read();
     if (!is_held || !*is_held) break;
     const Result<bool> released = co_await change(false);
     if (!released || *released) break;
   }
+}
+
+asio::awaitable<Result<void>> KeyLock::release() {
+  if (session_.empty()) co_return Result<void>();
+  co_await unlock();
   co_return co_await end_session();
 }
 
 asio::awaitable<Result<void>> KeyLock::remove() {
+  co_await barrier_.lower();
   const Result<bool> is_held = co_await read();
   if (is_held && *is_held) (void)co_await ask("DELETE", path_ + "?cas=" + std::to_string(entry_.modified));
   co_return co_await end_session();

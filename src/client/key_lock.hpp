@@ -2,19 +2,20 @@
 //
 // Locking and unlocking a key stores a value with it (docs/internals/store.md, LO1 and LO2). A key that has a value keeps it. One without a value
 // shows meanwhile who has locked it, as `web1 31319`. The key's flags tell such a name from a value, also if its holder has died.
-// Errors:  of the two kinds below, or those of `Ask`.
+// Errors:  of the two kinds below, or those of `AskMember`.
 // Threads: the one that runs the io_context, with one coroutine at a time.
 #pragma once
 
 #include <asio/awaitable.hpp>
 #include <chrono>
 #include <cstdint>
-#include <functional>
 #include <string>
 
 #include "base/result.hpp"
 #include "client/boot_clock.hpp"
+#include "client/etcd_barrier.hpp"
 #include "client/http_call.hpp"
+#include "client/lock_calls.hpp"
 
 namespace bellwether::client {
 
@@ -31,18 +32,15 @@ bool is_refused(const Error& error);
 class KeyLock {
  public:
   enum class Holder { command_line, library };
-  // Takes a call to the cluster. Each call may be carried out more than once. With `held` above 0, it waits so long for a change.
-  using Ask =
-      std::function<asio::awaitable<Result<HttpAnswer>>(HttpCall call, std::chrono::milliseconds held)>;
 
-  KeyLock(std::string key, std::chrono::milliseconds ttl, Holder holder, Ask ask);
+  KeyLock(std::string key, std::chrono::milliseconds ttl, Holder holder, AskMember ask);
 
-  // Returns whether the key is held now. Otherwise another session has it, or its lock delay runs.
+  // Returns whether the key is held now. Otherwise another session or an etcd client has it, or its lock delay runs.
   asio::awaitable<Result<bool>> try_to_take();
   // Returns who has the key, in words, or an empty text if nobody has.
   asio::awaitable<Result<std::string>> other_holder();
 
-  // Returns false if the session has ended.
+  // Returns false if the session has ended, or an etcd client has got past a deleted barrier.
   asio::awaitable<Result<bool>> renew();
   // Both return whether the key is held. watch() waits until the key changes, or for that long.
   asio::awaitable<Result<bool>> read();
@@ -68,29 +66,25 @@ class KeyLock {
   bool has_value() const { return has_value_; }
 
  private:
-  struct Entry {
-    std::uint64_t modified = 0;  // 0: absent
-    std::uint64_t flags = 0;
-    std::string value;  // base64
-    std::string session;
-    bool has_value() const;
-  };
-
   asio::awaitable<Result<HttpAnswer>> ask(const char* method, std::string target, std::string body = {});
   Result<bool> note(const Result<HttpAnswer>& answer);
   asio::awaitable<Result<void>> open_session();
+  asio::awaitable<Result<bool>> renew_session();
   asio::awaitable<Result<void>> end_session();
+  asio::awaitable<Result<bool>> lock();
+  asio::awaitable<void> unlock();
   asio::awaitable<Result<bool>> change(bool locks);
 
   const std::string key_;
   const std::string path_;
   const std::chrono::milliseconds ttl_;
   const Holder holder_;
-  const Ask ask_;
+  const AskMember ask_;
   const std::string own_name_;
   std::string session_;
   BootClock::time_point renewed_;
-  Entry entry_;
+  LockEntry entry_;
+  EtcdBarrier barrier_;
   // The key's next change can be waited for by this index.
   std::string index_;
   bool has_value_ = false;

@@ -13,7 +13,7 @@ using client::BootClock;
 using std::chrono::milliseconds;
 
 constexpr milliseconds candidate_looks_again_after{60'000};
-// The cluster does not announce the end of a lock delay, so the candidate polls.
+// The cluster does not announce the end of a lock delay or of an etcd lock, so the candidate polls.
 constexpr milliseconds candidate_tries_again_after{500};
 constexpr milliseconds pause_after_failed_watch{50};
 
@@ -87,7 +87,7 @@ asio::awaitable<std::string> Candidacy::keep(Leadership& leadership, client::Can
     auto step = renews ? lock_.renew() : may_watch ? lock_.watch(until_renewal) : lock_.read();
     const Result<bool> is_held = co_await std::move(step);
     if (is_held && !*is_held)
-      co_return renews ? "its session has expired"
+      co_return renews ? "its session has expired, or an etcd client has its name"
                        : "its key was deleted or unlocked, or its session has expired";
     if (is_held && renews) leadership.extend(ends());
     may_watch = is_held.has_value();

@@ -6,6 +6,7 @@
 #include "api/consul/json_text.hpp"
 #include "api/consul/key_line.hpp"
 #include "base/base64.hpp"
+#include "protocol/lock_barrier.hpp"
 
 namespace bellwether::consul {
 namespace {
@@ -15,6 +16,7 @@ bool fill_with_names(const KvQuery& query, const state::KeyTree& keys, KeyRange&
   do {
     std::string next;
     keys.visit_present(rest, [&](const KeyRecordPtr& record) {
+      if (is_lock_barrier(*record)) return true;
       const std::string_view key = record->key;
       const auto at = query.separator.empty() ? key.npos : key.find(query.separator, query.key.size());
       const bool is_group = at != key.npos;
@@ -27,6 +29,15 @@ bool fill_with_names(const KvQuery& query, const state::KeyTree& keys, KeyRange&
     rest.first = std::move(next);
   } while (!rest.first.empty() && !piece.is_full());
   return !rest.first.empty();
+}
+
+bool has_listed_key(const state::KeyTree& keys, const KeyRange& range) {
+  bool is_found = false;
+  keys.visit_present(range, [&](const KeyRecordPtr& record) {
+    is_found = !is_lock_barrier(*record);
+    return !is_found;
+  });
+  return is_found;
 }
 
 http::Response no_such_key() { return {.status = 404, .type = {}, .body = {}, .allowed = {}}; }
@@ -66,7 +77,7 @@ KeyRange nearest_with_keys(const state::KeyTree& keys, std::string_view prefix) 
   constexpr int parents_max = 8;
   for (int count = 0; count < parents_max && prefix.size() > 1; ++count) {
     const auto slash = prefix.rfind('/', prefix.size() - 2);
-    if (slash == std::string_view::npos || keys.summary_of_range(keys_with_prefix(prefix)).keys > 0) break;
+    if (slash == std::string_view::npos || has_listed_key(keys, keys_with_prefix(prefix))) break;
     prefix = prefix.substr(0, slash + 1);
   }
   return keys_with_prefix(prefix);
@@ -85,7 +96,7 @@ class PrefixQuestion : public Question {
   Cost size(const state::Store& store) const override { return size_of(store.keys(), range_); }
   Answer answer(const state::Store& store) const override {
     const bool may_be_empty = query_.key.empty() && (query_.keys || query_.lines);
-    if (store.keys().summary_of_range(range_).keys == 0 && !may_be_empty) return no_such_key();
+    if (!has_listed_key(store.keys(), range_) && !may_be_empty) return no_such_key();
     auto fill = [query = query_, keys = store.keys(), sessions = store.sessions(),
                  rest = range_](Piece& piece) mutable {
       if (query.keys) return fill_with_names(query, keys, rest, piece);
@@ -114,6 +125,10 @@ Cost size_of(const state::KeyTree& keys, const KeyRange& range) {
   return {.records = summary.keys, .bytes = summary.bytes - summary.keys * key_record_overhead_bytes};
 }
 
+bool is_lock_barrier(const KeyRecord& record) {
+  return record.flags == lock_barrier_flags && record.holder != no_session && record.key.ends_with('/');
+}
+
 bool fill_from(const state::KeyTree& keys, KeyRange& rest, const Piece& piece,
                const std::function<void(const KeyRecord&)>& add) {
   const KeyRecord* next = nullptr;
@@ -122,7 +137,7 @@ bool fill_from(const state::KeyTree& keys, KeyRange& rest, const Piece& piece,
       next = record.get();
       return false;
     }
-    add(*record);
+    if (!is_lock_barrier(*record)) add(*record);
     return true;
   });
   if (next != nullptr) rest.first = next->key;

@@ -16,6 +16,9 @@ namespace bellwether::consul {
 // Returns the question of a GET.
 std::shared_ptr<Question> question_of(KvQuery query);
 
+// Lists leave out a barrier, which is there only for etcd's clients (LO6).
+bool is_lock_barrier(const KeyRecord& record);
+
 // Returns the work of telling the keys of the range with their values.
 Cost size_of(const state::KeyTree& keys, const KeyRange& range);
 

@@ -108,7 +108,8 @@ Answer locks(const state::Store& store, std::size_t limit, const service::GrantP
   std::size_t count = 0;
   std::vector<const std::string*> keys;
   store.sessions().visit_all_held([&](const SessionId&, const std::string& key) {
-    const bool may_see = !is_own_key(key) && service::may_see_key(grant, key);
+    const bool may_see = !is_own_key(key) && service::may_see_key(grant, key) &&
+                         !(key.ends_with('/') && is_lock_barrier(*store.keys().present(key)));
     if (may_see && count++ < limit) keys.push_back(&key);
   });
   const std::size_t kept_bytes = keys.size() * sizeof(void*);

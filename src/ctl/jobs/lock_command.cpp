@@ -112,7 +112,7 @@ int LockedRun::acquire() {
   }
 }
 
-// A member tells when the holder lets go. Nobody tells when a lock delay is over, or when a member is back.
+// A member tells when the holder lets go. Nobody tells when a lock delay or an etcd lock is over, or when a member is back.
 void LockedRun::wait_for_turn(milliseconds how_long_at_most) {
   const bool is_told = key_.is_held_by_other() && key_.watch(std::min(how_long_at_most, looks_again_after));
   if (!is_told) signals_.wait(std::min(how_long_at_most, tries_again_after));

@@ -191,6 +191,30 @@ class ByEtcdctl(EtcdTest):
         first.terminate()
         self.assertEqual("mine\n", second.stdout.readline())
 
+    def start_own_lock(self, name: str) -> subprocess.Popen[str]:
+        command = [self.cluster.program("bellwetherctl"), "lock", name, "--clusterip", self.leader.address,
+                   "--", "sh", "-c", "echo ours; exec sleep 60"]
+        running = subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
+        self.addCleanup(running.communicate)
+        self.addCleanup(running.terminate)
+        return running
+
+    def test_a_lock_and_the_lock_command_take_turns(self) -> None:
+        self.run_etcdctl("put", "turns", "a value")
+        first = self.start_etcdctl("lock", "turns")
+        self.assertTrue(first.stdout.readline().startswith("turns/"))
+        ours = self.start_own_lock("turns")
+        self.assertIn("which an etcd client has locked", ours.stderr.readline())
+        first.terminate()
+        self.assertEqual("ours\n", ours.stdout.readline())
+        self.assertNotIn(b"turns/", self.cluster.ctl("keys", "turns").stdout + self.cluster.ctl("locks").stdout)
+        last = self.start_etcdctl("lock", "turns", "echo", "theirs")
+        until(lambda: self.run_etcdctl("get", "--prefix", "--keys-only", "turns/").count("turns/") == 2,
+              "etcdctl waits behind the barrier")
+        self.assertIsNone(last.poll())
+        ours.terminate()
+        self.assertEqual("theirs\n", last.communicate(timeout=30)[0])
+
     def test_an_election(self):
         leader = self.start_etcdctl("elect", "post", "me")
         self.assertTrue(leader.stdout.readline().startswith("post/"))

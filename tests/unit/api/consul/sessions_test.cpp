@@ -1,5 +1,6 @@
 // Consul's sessions and locks, as its clients rely on them.
 #include "fixture.hpp"
+#include "protocol/lock_barrier.hpp"
 
 namespace bellwether::consul {
 namespace {
@@ -26,6 +27,19 @@ TEST_F(SessionCallsTest, ASessionIsToldAsItWasOpened) {
   for (const char* call : {"/v1/session/list", "/v1/session/node/node-1"}) EXPECT_EQ(get(call).body, session);
   EXPECT_EQ(get("/v1/session/info/" + id).body, session);
   EXPECT_EQ(get("/v1/session/node/node-2").body, "[]");
+}
+
+TEST_F(SessionCallsTest, ListsLeaveOutTheBarrierOfALock) {
+  put("/v1/kv/app/limit", "1");
+  const std::string barrier = "/v1/kv/app/leader/";
+  put(barrier + "?acquire=" + create("") + "&flags=" + std::to_string(lock_barrier_flags), "");
+  EXPECT_EQ(get(barrier).status, 200);
+  EXPECT_EQ(get(barrier + "?recurse").status, 404);
+  EXPECT_EQ(get("/v1/kv/app/?keys&separator=/").body, R"(["app/limit"])");
+  for (const char* list : {"/v1/kv/app/?recurse", "/v1/kv/app/?lines", "/v1/locks"})
+    EXPECT_THAT(get(list).body, testing::Not(HasSubstr("leader"))) << list;
+  put(barrier, "mine");
+  EXPECT_EQ(get("/v1/kv/app/?keys").body, R"(["app/leader/","app/limit"])");
 }
 
 TEST_F(SessionCallsTest, ClientsWriteTheFieldsInManyWays) {
