@@ -1,5 +1,6 @@
 // bellwetherctl jobs and locks: who ran which job last, and who holds which lock.
 #include <algorithm>
+#include <array>
 #include <chrono>
 #include <cstddef>
 #include <ctime>
@@ -24,7 +25,9 @@ namespace {
 
 using Json = nlohmann::json;
 
-constexpr std::size_t jobs_at_once = 32;  // two operations each, and a transaction has 64
+// A job's record under KEY/ is the newer one, so it is read last.
+constexpr std::array keys_of_a_job = {JobRecord::lock_record, JobRecord::last_run, JobRecord::last_success};
+constexpr std::size_t jobs_at_once = 64 / keys_of_a_job.size();  // a transaction has 64 operations
 
 std::string date_text(Time time) {
   const std::time_t seconds = std::chrono::floor<std::chrono::seconds>(time).time_since_epoch().count();
@@ -61,7 +64,7 @@ Jobs jobs_among(const Json& keys) {
   Jobs jobs;
   for (const Json& name : keys) {
     const std::string key = name;
-    for (const std::string_view behind : {JobRecord::last_run, JobRecord::last_success})
+    for (const std::string_view behind : keys_of_a_job)
       if (key.ends_with(behind)) jobs[key.substr(0, key.size() - behind.size())];
   }
   return jobs;
@@ -71,17 +74,23 @@ void read_pair(const Json& entry, Jobs& jobs) {
   const std::string key = entry.at("Key");
   const std::string value =
       entry.at("Value").is_null() ? "" : from_base64(entry.at("Value").get<std::string>()).value_or("");
-  const auto job = jobs.find(key.substr(0, std::min(key.rfind('/'), key.size())));
-  if (job == jobs.end()) return;
-  if (key.ends_with(JobRecord::last_run)) job->second.record = read_job_record(value);
-  if (key.ends_with(JobRecord::last_success)) job->second.last_success = value;
+  for (const std::string_view behind : keys_of_a_job) {
+    const auto job =
+        key.ends_with(behind) ? jobs.find(key.substr(0, key.size() - behind.size())) : jobs.end();
+    if (job == jobs.end()) continue;
+    if (behind == JobRecord::last_success) {
+      job->second.last_success = value;
+    } else {
+      job->second.record = read_job_record(value);
+    }
+  }
 }
 
 Result<void> read_jobs(const Options& options, Jobs& jobs) {
   for (auto job = jobs.begin(); job != jobs.end();) {
     Json reads = Json::array();
     for (std::size_t i = 0; i < jobs_at_once && job != jobs.end(); ++i, ++job) {
-      for (const std::string_view behind : {JobRecord::last_run, JobRecord::last_success})
+      for (const std::string_view behind : keys_of_a_job)
         reads.push_back({{"KV", {{"Verb", "get-tree"}, {"Key", job->first + std::string(behind)}}}});
     }
     const auto results = asked(options, {.method = "PUT", .target = "/v1/txn", .body = reads.dump()});

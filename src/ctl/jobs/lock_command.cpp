@@ -8,6 +8,7 @@
 #include <ctime>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <thread>
 #include <utility>
 
@@ -80,6 +81,7 @@ class LockedRun {
   const Signals signals_;
   HeldKey key_;
   JobRecord record_;
+  std::string_view record_key_ = JobRecord::lock_record;
   std::optional<Decision> decision_;  // with --every
   bool is_job_ = false;               // the cluster remembers the run
   bool is_end_written_ = false;       // how it has ended, too
@@ -143,6 +145,7 @@ int LockedRun::run_if_due() {
     memory = read_memory(key_);
   }
   if (memory && memory->record) record_.plan = memory->record->plan;
+  if (options_.once_every || (memory && memory->record)) record_key_ = JobRecord::last_run;
   // A value that is locked while somebody edits it is no job, and gets no key beside it.
   is_job_ = memory && (options_.once_every || !key_.has_value());
   if (!options_.once_every) return run_command();
@@ -163,7 +166,7 @@ int LockedRun::run_if_due() {
 
 int LockedRun::run_command() {
   if (is_job_) {
-    const auto noted = write_memory(key_, record_);
+    const auto noted = write_memory(key_, record_key_, record_);
     if (!noted && options_.once)
       return not_done("the command is not run, since the attempt could not be recorded: " +
                       noted.error().what);
@@ -235,7 +238,7 @@ void LockedRun::end_record(int status) {
 
 Result<void> LockedRun::write_end() {
   const auto ended = std::chrono::floor<std::chrono::seconds>(*record_.ended);
-  auto written = write_memory(key_, record_, counts() ? std::optional(ended) : std::nullopt);
+  auto written = write_memory(key_, record_key_, record_, counts() ? std::optional(ended) : std::nullopt);
   is_end_written_ = written.has_value();
   return written;
 }

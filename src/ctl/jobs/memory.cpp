@@ -45,13 +45,13 @@ Result<JobMemory> read_memory(const HeldKey& key) {
   return JobMemory{.record = read_job_record(*record), .last_success = seconds_in(*last_success)};
 }
 
-Result<void> write_memory(const HeldKey& key, const JobRecord& record,
+Result<void> write_memory(const HeldKey& key, std::string_view record_key, const JobRecord& record,
                           std::optional<sys_seconds> last_success) {
   if (last_success) {
     const std::string seconds = std::to_string(last_success->time_since_epoch().count());
     if (auto written = put(key, JobRecord::last_success, seconds); !written) return written;
   }
-  return put(key, JobRecord::last_run, to_text(record));
+  return put(key, record_key, to_text(record));
 }
 
 }  // namespace bellwether::ctl

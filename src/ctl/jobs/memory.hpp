@@ -4,6 +4,7 @@
 
 #include <chrono>
 #include <optional>
+#include <string_view>
 
 #include "base/result.hpp"
 #include "ctl/jobs/held_key.hpp"
@@ -20,7 +21,8 @@ struct JobMemory {
 Result<JobMemory> read_memory(const HeldKey& key);
 
 // If the machine dies between the two, the last success is there, and counts as that of a release that writes no records.
-Result<void> write_memory(const HeldKey& key, const JobRecord& record,
+// `record_key` is JobRecord::last_run or JobRecord::lock_record.
+Result<void> write_memory(const HeldKey& key, std::string_view record_key, const JobRecord& record,
                           std::optional<std::chrono::sys_seconds> last_success = {});
 
 }  // namespace bellwether::ctl

@@ -1,4 +1,4 @@
-// ctl/jobs/record.hpp: what the cluster remembers of the last run of a job, as JSON under the key KEY/last-run.
+// ctl/jobs/record.hpp: what the cluster remembers of the last run of a job, as JSON under the key KEY/last-run or KEY.lock-record.
 //
 //   {"machine":"web1","process":31319,"session":"8f1c…","started_ms":1766372405000,"ended_ms":1766374505000,"status":0,
 //    "plan":{"first_ms":1766286000000,"every_ms":86400000,"last_success":1766288100,
@@ -20,6 +20,8 @@ struct JobRecord {
   // Behind the key of a job.
   static constexpr std::string_view last_run = "/last-run";
   static constexpr std::string_view last_success = "/last-success";  // seconds since 1970
+  // Any key under KEY/ blocks etcd's locks of that name. So the record is here unless it has a plan, or KEY/last-run exists.
+  static constexpr std::string_view lock_record = ".lock-record";
 
   std::string machine;
   std::int64_t process = 0;

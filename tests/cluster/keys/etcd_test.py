@@ -200,7 +200,6 @@ class ByEtcdctl(EtcdTest):
         return running
 
     def test_a_lock_and_the_lock_command_take_turns(self) -> None:
-        self.run_etcdctl("put", "turns", "a value")
         first = self.start_etcdctl("lock", "turns")
         self.assertTrue(first.stdout.readline().startswith("turns/"))
         ours = self.start_own_lock("turns")
