@@ -67,7 +67,7 @@ bool is_due(const state::Partition& partition, const TopicPolicy& policy, Offset
   if (has_rolled &&
       static_cast<double>(new_bytes) >= policy.dirty_ratio * static_cast<double>(new_bytes + copied_bytes))
     return true;
-  return new_bytes >= std::max(copied_bytes / (urgency == Urgency::usual ? 1 : 16), new_bytes_min) ||
+  return new_bytes >= std::max(copied_bytes / (urgency < Urgency::full_disk ? 1 : 16), new_bytes_min) ||
          idle_ms >= within_ms;
 }
 

@@ -24,8 +24,12 @@ constexpr std::uint64_t segment_ms_min = 5'000;
 constexpr std::uint64_t spared_ms_max = 3'600'000;
 constexpr std::uint64_t spared_bytes_max = 1024 * limits::mib;
 
-// On a full disk a smaller gain is worth a pass, and for a purge any gain is. Neither spares the newest messages.
-enum class Urgency { usual, full_disk, purge };
+// On a full disk a smaller gain is worth a pass, and for a purge any gain is. Neither spares the newest messages, and nor does
+// a disk that is about to be full, since all topics would then be refused until the pass has freed them.
+enum class Urgency { usual, last_space, full_disk, purge };
+
+// A disk is about to be full if messages have used three quarters of their space, and less than this is left.
+constexpr std::uint64_t last_space_bytes = 1024 * limits::mib;
 
 // This search finds the start of the first batch that has an offset from `from` on and was appended at `since_ms` or later.
 struct EndSearch {

@@ -178,7 +178,11 @@ PurgeAnswer CompactionRunner::Impl::purge(Index index) {
 
 compaction::Urgency CompactionRunner::Impl::urgency_of(PartitionId id) const {
   if (purge_ends_.contains(id)) return compaction::Urgency::purge;
-  return topics_.is_out_of_space() ? compaction::Urgency::full_disk : compaction::Urgency::usual;
+  if (topics_.is_out_of_space()) return compaction::Urgency::full_disk;
+  const auto space = engine_.store().space();
+  const bool is_filling =
+      space && space->is_nearly_full() && space->free_for_messages() < compaction::last_space_bytes;
+  return is_filling ? compaction::Urgency::last_space : compaction::Urgency::usual;
 }
 
 void CompactionRunner::Impl::end_purge_of(PartitionId id) {

@@ -347,6 +347,7 @@ TEST(CompactionSchedule, APassSparesTheNewestHourUnlessTheTopicAsksForLess) {
   EXPECT_EQ(ages_with("min.compaction.lag.ms=7200000"), Ages{7'200'000});
   EXPECT_EQ(ages_with("min.compaction.lag.ms=7", Urgency::purge), Ages{7});
   EXPECT_EQ(ages_with("min.compaction.lag.ms=7", Urgency::full_disk), Ages{7});
+  EXPECT_EQ(ages_with("min.compaction.lag.ms=7", Urgency::last_space), Ages{7});
 }
 
 TEST(CompactionSchedule, APassSparesAtMostASegmentAndAQuarterOfTheRetention) {
