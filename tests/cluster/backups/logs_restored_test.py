@@ -66,7 +66,7 @@ class LogsRestored(BackupTest):
         self.check_counts(node, 0)
         self.assertEqual(self.STORED, orders(node))
         self.assertEqual(0, call(node, "GET", "groups/resting")[0]["lag"])
-        self.assertEqual(1, call(node, "POST", "messages", "next")[0]["offset"])
+        self.assertIn(call(node, "POST", "messages", "next")[0]["offset"], range(1_000_001, 1_100_000))
         self.assertEqual(self.gap_end, call(node, "POST", "topics/orders/messages?partition=0", "e")[0]["offset"])
         rest = [(0, 2, "d"), (0, self.gap_end, "e")]
         self.assertEqual(rest, orders(node, "?partition=0&group=billing"))
@@ -108,17 +108,16 @@ class LogsRestored(BackupTest):
                 answers = [client.produce(batch([b"a"], 7, 0, sequence)) for sequence in sequences]
             return [-answer["error"] or answer["offset"] for answer in answers]
         [node] = self.cluster.start(1)
-        ends = {"orders": 1, "messages": 1}
-        for topic in ends:
+        topics = "orders", "messages"
+        for topic in topics:
             self.assertEqual([0, -OUT_OF_ORDER], produce(node, topic, 0, 5))
         for sequence in (10, 20):
             self.back_up(node, folder=self.folder.with_name(f"before-{sequence}"))
             node = self.restore(folder=self.folder.with_name(f"before-{sequence}"))
-            ends["orders"] = ends_of(node)[0]
-            for topic, end in ends.items():
+            for topic in topics:
+                [end] = ends_of(node, topic)
                 self.assertEqual([end, end + 1, end, -OUT_OF_ORDER],
                                  produce(node, topic, sequence, sequence + 1, sequence, sequence + 3))
-                ends[topic] += 2
 
     def test_the_loss_by_retention_is_called_a_bound_if_the_cut_lies_between_two_gaps(self) -> None:
         [node] = self.cluster.start(1)

@@ -98,7 +98,8 @@ class ByJson(EtcdTest):
             return int(self.call("/v3/kv/range", {"key": key})["header"]["revision"])
         key = base64_of("imported")
         before = revision()
-        export = {"header": {"revision": before + 30}, "kvs": [{"key": key, "value": base64_of("5")}]}
+        export = {"header": {"revision": before + 30},
+                  "kvs": [{"key": key, "value": base64_of("5"), "mod_revision": 2}]}
         running = self.post(self.leader, "/v3/watch", {"create_request": {"key": key}})
         running.readline()
         self.cluster.ctl("import", "--dry-run", stdin=json.dumps(export).encode()).check_returncode()

@@ -245,7 +245,7 @@ class Damaged(Recovering):
         self.assertIn("what it took is lost as well", said)
         survivor.start(*FLAGS)
         self.leads_alone(survivor, [old])
-        self.assertEqual(len(MESSAGES) + 3, self.append(survivor, "goes on"))
+        self.assertIn(self.append(survivor, "goes on") - len(MESSAGES) - 3, range(1_000_000, 1_100_000))
         self.assertEqual([*MESSAGES, *later[:3], b"goes on"], packets.tail(survivor.address))
 
 

@@ -112,7 +112,7 @@ class Upgrade(UpgradeTest):
     def test_level_12_waits_for_the_last_member_and_then_keeps_the_previous_release_out(self) -> None:
         def post(key: str, text: str) -> int:
             return int(curl(newer, "/v1/messages", "-d", text, "-H", f"Idempotency-Key: {key}").status)
-        from_etcd = b'{"header":{"revision":500},"kvs":[{"key":"YQ==","value":"NQ=="}]}'
+        from_etcd = b'{"header":{"revision":500},"kvs":[{"key":"YQ==","value":"NQ==","mod_revision":2}]}'
         [older] = self.start_previous(1)
         newer = self.cluster.add_node()
         for leader in (older, newer):
@@ -164,7 +164,7 @@ class UpgradeAndBack(UpgradeTest):
         """Every member gets the same request, and the idempotency key has it stored once."""
         # A new key would raise the level while all members are upgraded, and end the way back.
         if text not in self.has_key:
-            self.has_key[text] = any(node.status()["version"].startswith("0.3.") for node in self.cluster.running())
+            self.has_key[text] = any(b'version="0.3.' in curl(node, "/metrics").body for node in self.cluster.running())
             if not self.has_key[text]:
                 self.ctl("append", "--topic", "events", text)
         if not self.has_key[text]:

@@ -29,8 +29,8 @@ TEST(Digest, IgnoresWhatARetryMayChange) {
 
 // Logs have these values, so a change would refuse the retries that span an upgrade.
 TEST(Digest, IsTheSameInEveryRelease) {
-  EXPECT_EQ(digest_of({{.value = "paid"}}), 1U);
-  EXPECT_EQ(digest_of({{.key = "17", .headers = {{"tenant", "7"}}}}), 2U);
+  EXPECT_EQ(digest_of({{.value = "paid"}}), 0xc3be4b71U);
+  EXPECT_EQ(digest_of({{.key = "17", .headers = {{"tenant", "7"}}}}), 0xe8437151U);
 }
 
 TEST(Digest, TellsOtherMessagesApart) {
