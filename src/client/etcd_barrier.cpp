@@ -174,7 +174,7 @@ asio::awaitable<void> EtcdBarrier::lower() {
   if (session_.empty()) co_return;
   const Result<LockEntry> entry = co_await read("");
   if (!entry) co_return;
-  // What a user has put into the key meanwhile must outlive the session.
+  // A value that a user has put into the key meanwhile must outlive the session.
   if (entry->session == session_ && !is_barrier(*entry)) {
     (void)co_await ask("PUT", path_ + "?release=" + session_ + "&flags=" + std::to_string(entry->flags),
                        from_base64(entry->value).value_or(""));

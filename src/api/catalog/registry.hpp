@@ -58,7 +58,7 @@ class Registry {
     Service service;
     std::vector<NewCheck> checks;
   };
-  // What a registration may replace if its id is registered already.
+  // This says what a registration may replace if its id is registered already.
   struct Replaces {
     bool checks = false;
     // If false, the registration is refused while the instance at this member has another address or port.
