@@ -15,7 +15,7 @@ bellwether_layer(kafka
     share/dead_letters.cpp share/idle_wait.cpp share/job_calls.cpp share/job_packing.cpp share/node_share_host.cpp share/share_call.cpp
     share/share_describe.cpp share/share_fetch.cpp share/share_group.cpp
     share/share_heartbeat.cpp share/share_members.cpp share/share_messages.cpp share/share_partition.cpp share/share_queue.cpp
-    share/share_record.cpp share/share_resets.cpp share/share_sessions.cpp
+    share/share_record.cpp share/share_resets.cpp share/share_sessions.cpp share/letter_queue.cpp share/write_queue.cpp
   DEPENDS service base access protocol state records transport
   LIBRARIES bellwether_re2)
 

@@ -15,7 +15,6 @@ constexpr std::size_t dispatch_cost_max = examined_per_step * examination_cost;
 constexpr std::size_t share_read_bytes_min = std::size_t{32} * 1024;
 constexpr std::uint64_t loss_log_interval_ms = 1'000;
 constexpr std::uint64_t overruns_kept_ms = 900'000;
-constexpr std::size_t reasons_max = 1'000;
 constexpr std::size_t listed_jobs_max = 200;
 constexpr std::size_t listed_jobs_of_partition_max = 20;
 
@@ -36,11 +35,14 @@ ShareQueue::ShareQueue(GroupEnvironment& environment, const ShareSettings& setti
     : environment_(environment),
       host_(*environment.share_host),
       settings_(settings),
-      stored_(std::move(stored)) {
+      stored_(std::move(stored)),
+      writes_(environment),
+      letters_(host_, stored_.name(), settings,
+               {.records_of = [this](PartitionId id) -> SharePartition& { return load(id).records; },
+                .on_change = [this](PartitionId id) { after_change(load(id)); }}) {
   stored_.visit_places([this](const state::CommittedOffset& start) {
     ready_.emplace_hint(ready_.end(), ++last_turn_, start.part);
-    if (state::ShareWindow::without_runs(start.text()).size() < start.text().size())
-      failing_.insert(failing_.end(), start.part);
+    if (state::ShareWindow::without_runs(start.text()).size() < start.text().size()) letters_.add(start.part);
   });
 }
 
@@ -96,7 +98,7 @@ void ShareQueue::after_change(Loaded& partition) {
   ++changes_;
   // A waiting worker may be below its limit again, although its partitions have been ready all along.
   needs_dispatch_ = !waiters_.empty();
-  write_later(partition);
+  writes_.add(partition.id);
   make_ready(partition);
 }
 
@@ -188,7 +190,8 @@ ShareQueue::Claim ShareQueue::claim_for(Waiter& waiter, std::size_t& cost) {
 
 // An HTTP worker takes an empty response for an empty queue, so it waits for the partitions that others are reading.
 bool ShareQueue::awaits_other_read(const Waiter& waiter, std::size_t& cost) const {
-  return is_http_worker(waiter.owner) && !lacks_space_ && std::ranges::any_of(claimed_, [&](PartitionId id) {
+  return is_http_worker(waiter.owner) && !writes_.lacks_space() &&
+         std::ranges::any_of(claimed_, [&](PartitionId id) {
            return ++cost, std::ranges::binary_search(waiter.partitions, id);
          });
 }
@@ -203,7 +206,7 @@ void ShareQueue::dispatch() {
   std::size_t cost = 0;
   for (auto next = waiters_.begin(); next != waiters_.end();) {
     const auto current = next++;
-    Claim claim = lacks_space_ ? Claim() : claim_for(current->second, cost);
+    Claim claim = writes_.lacks_space() ? Claim() : claim_for(current->second, cost);
     if (claim.empty() && cost >= dispatch_cost_max) return;
     if (claim.empty() && (current->second.may_wait || awaits_other_read(current->second, cost))) continue;
     environment_.defer(std::move(current->second.on_claim), std::move(claim));
@@ -239,7 +242,7 @@ std::vector<AcquiredRecords> ShareQueue::lock_batches(Loaded& partition, Offset 
 }
 
 ShareQueue::Acquired ShareQueue::deliver(const Claim& claim, service::ReadResult& read, Delivery delivery) {
-  if (lacks_space_) delivery.records_max = 0;
+  if (writes_.lacks_space()) delivery.records_max = 0;
   std::vector<StoredBatch> batches = std::exchange(read.batches, {});
   if (claim.size() > 1) std::ranges::stable_sort(batches, {}, &StoredBatch::part);
   Acquired acquired;
@@ -294,10 +297,10 @@ std::optional<ReceiptRefusal> ShareQueue::settle(PartitionId id, Offset offset, 
                                                  const RecordLock& lock, const Remarks& remarks) {
   Loaded& partition = load(id);
   follow_deletions(partition);
-  const bool keeps_reason =
-      !remarks.reason.empty() && reasons_.size() < reasons_max && !partition.records.awaits_letter(offset);
+  const bool has_failed_before = partition.records.awaits_letter(offset);
   const auto refusal = partition.records.settle(offset, type, lock, remarks.delay_ms);
-  if (keeps_reason && partition.records.awaits_letter(offset)) reasons_[{id, offset}] = remarks.reason;
+  if (!has_failed_before && partition.records.awaits_letter(offset))
+    letters_.keep_reason(id, offset, remarks.reason);
   after_change(partition);
   return refusal;
 }
@@ -316,28 +319,15 @@ void ShareQueue::release_all(const std::set<LockOwner>& owners) {
   }
 }
 
-void ShareQueue::when_stored(std::function<void(Code)> done) {
-  if (written_count_ == queued_count_) return environment_.defer(std::move(done), Code::none);
-  after_stored_.emplace_back(queued_count_, std::move(done));
-}
-
-void ShareQueue::write_later(Loaded& partition) {
-  if (std::exchange(partition.is_unwritten, true)) return;
-  unwritten_.push_back(partition.id);
-  ++queued_count_;
-}
-
 std::vector<StoredStart> ShareQueue::begin_write() {
   // Encoding a window costs as much as its records, however few bytes it yields (CA1).
   constexpr std::size_t records_max = 50'000;
   constexpr std::size_t bytes_max =
       limits::share_write_bytes_max - StoredStart::head_bytes - command::offset_metadata_bytes_max;
   std::vector<StoredStart> starts;
-  for (std::size_t bytes = 0, records = 0; !unwritten_.empty() && bytes < bytes_max && records < records_max;
-       unwritten_.pop_front()) {
-    Loaded& partition = loaded_.at(unwritten_.front());
-    partition.is_unwritten = false;
-    partition.is_in_flight = true;
+  for (std::size_t bytes = 0, records = 0;
+       !writes_.is_empty() && bytes < bytes_max && records < records_max;) {
+    Loaded& partition = loaded_.at(writes_.take_next());
     starts.push_back({partition.id, partition.records.start(), partition.records.begin_write()});
     bytes += StoredStart::head_bytes + starts.back().metadata.size();
     records += examination_cost + partition.counted_records;
@@ -346,39 +336,22 @@ std::vector<StoredStart> ShareQueue::begin_write() {
 }
 
 void ShareQueue::on_stored(std::span<const StoredStart> written) {
-  if (std::exchange(lacks_space_, false)) needs_dispatch_ = true;
-  written_count_ += written.size();
+  if (writes_.lacks_space()) needs_dispatch_ = true;
+  writes_.on_stored(written);
   for (const StoredStart& start : written) {
     Loaded& partition = loaded_.at(start.partition);
-    partition.is_in_flight = false;
     partition.records.end_write();
     make_ready(partition);
     const auto window = state::ShareWindow::decode(start.metadata);
-    if (window.awaiting_letters() > 0) failing_.insert(partition.id);
+    if (window.awaiting_letters() > 0) letters_.add(partition.id);
     if (window.totals.skipped > partition.logged.skipped || window.totals.lost > partition.logged.lost)
       unlogged_.insert(partition.id);
   }
-  for (; !after_stored_.empty() && after_stored_.front().first <= written_count_; after_stored_.pop_front())
-    environment_.defer(std::move(after_stored_.front().second), Code::none);
-  send_letters();
-}
-
-// The write is known to have had no effect, so it can be retried, and finished jobs need not run again.
-void ShareQueue::on_no_space(std::span<const StoredStart> refused) {
-  lacks_space_ = true;
-  next_write_at_ = environment_.now + StoredStart::retry_ms;
-  written_count_ += refused.size();
-  for (const StoredStart& start : refused) {
-    Loaded& partition = loaded_.at(start.partition);
-    partition.is_in_flight = false;
-    write_later(partition);
-  }
-  for (auto& [position, done] : std::exchange(after_stored_, {}))
-    environment_.defer(std::move(done), Code::kafka_storage_error);
+  letters_.send();
 }
 
 void ShareQueue::fail_pending(Code code) {
-  for (auto& [position, done] : after_stored_) environment_.defer(std::move(done), code);
+  writes_.fail_waiting(code);
   for (auto& [number, waiter] : waiters_)
     environment_.defer(std::move(waiter.on_claim), tl::unexpected(code));
   // Freeing 10,000 partitions with their watches takes longer than a step may (CA1).
@@ -395,8 +368,8 @@ void ShareQueue::fail_pending(Code code) {
 
 std::uint64_t ShareQueue::due() const {
   if (needs_dispatch_) return 0;
-  return swept_.empty() && failing_.empty() && unlogged_.empty() && !lacks_space_ ? UINT64_MAX
-                                                                                  : next_sweep_at_;
+  const bool rests = swept_.empty() && letters_.is_empty() && unlogged_.empty() && !writes_.lacks_space();
+  return rests ? UINT64_MAX : next_sweep_at_;
 }
 
 void ShareQueue::work() {
@@ -429,7 +402,7 @@ void ShareQueue::sweep() {
   next_to_sweep_ = {};
   next_sweep_at_ = environment_.now + 1;
   if (!std::exchange(draining_, {}).empty()) needs_dispatch_ = !waiters_.empty();
-  send_letters();
+  letters_.send();
   if (unlogged_.empty() || environment_.now < next_log_at_) return;
   next_log_at_ = environment_.now + loss_log_interval_ms;
   log_losses();
@@ -438,48 +411,17 @@ void ShareQueue::sweep() {
 // Unloads the partition of a deleted topic, unless a read, a write or a letter still needs it.
 void ShareQueue::forget(Loaded& partition) {
   const PartitionId id = partition.id;
-  if (partition.turn == Turn::claimed || partition.is_unwritten || partition.is_in_flight ||
-      (letters_ && last_lettered_ == id))
-    return;
+  if (partition.turn == Turn::claimed || writes_.has(id) || letters_.is_sending(id)) return;
   partition.records.abandon();
   window_records_ -= partition.counted_records;
   environment_.share_window_records -= partition.counted_records;
   ready_.erase(partition.turn_number);
-  for (auto* ids : {&swept_, &failing_, &unlogged_}) ids->erase(id);
-  reasons_.erase(reasons_.lower_bound({id, 0}), reasons_.upper_bound({id, UINT64_MAX}));
+  for (auto* ids : {&swept_, &unlogged_}) ids->erase(id);
+  letters_.forget(id);
   loaded_.erase(id);
 }
 
-// ---- failed and lost records
-
-void ShareQueue::send_letters() {
-  for (std::size_t count = 0; count < examined_per_step && !letters_ && !failing_.empty(); ++count) {
-    const auto next = failing_.upper_bound(last_lettered_);
-    last_lettered_ = next == failing_.end() ? *failing_.begin() : *next;
-    Loaded& partition = load(last_lettered_);
-    std::vector<FailedRecord> failed = partition.records.failed();
-    if (failed.empty()) {
-      failing_.erase(partition.id);
-      continue;
-    }
-    for (FailedRecord& record : failed) {
-      if (const auto reason = reasons_.find({partition.id, record.offset}); reason != reasons_.end())
-        record.reason = reason->second;
-    }
-    letters_ = host_.send_letters({stored_.name(), settings_, partition.id, failed},
-                                  [this, &partition, failed](const LetterResult& result) {
-                                    letters_.reset();
-                                    if (result.count == 0) return;
-                                    if (!result.why_skipped.empty()) why_skipped_ = result.why_skipped;
-                                    const auto finished = std::span(failed).first(result.count);
-                                    for (const FailedRecord& record : finished)
-                                      reasons_.erase({partition.id, record.offset});
-                                    partition.records.finish_failed(finished, result.why_skipped.empty());
-                                    after_change(partition);
-                                    send_letters();
-                                  });
-  }
-}
+// ---- skipped and lost records
 
 // Workers may reject thousands of records in a second, so each line sums up, and names one partition.
 void ShareQueue::log_losses() {
@@ -505,10 +447,10 @@ void ShareQueue::log_losses() {
     return std::to_string(count) + " " + kind + (count == 1 ? " record" : " records");
   };
   if (skipping != nullptr) {
-    host_.warn(
-        group + " has skipped " + counted(sum.skipped, "failed") + ", the last at offset " +
-        std::to_string(skipping->records.last_skipped()) + " in " + name_of_partition(*skipping) + ": " +
-        (why_skipped_.empty() ? "the group has no dead-letter topic" : std::exchange(why_skipped_, {})));
+    const std::string why = letters_.take_why_skipped();
+    host_.warn(group + " has skipped " + counted(sum.skipped, "failed") + ", the last at offset " +
+               std::to_string(skipping->records.last_skipped()) + " in " + name_of_partition(*skipping) +
+               ": " + (why.empty() ? "the group has no dead-letter topic" : why));
   }
   if (losing != nullptr) {
     host_.warn(group + " has lost " + counted(sum.lost, "unfinished") +

@@ -11,7 +11,6 @@
 // Threads: none, no lock.
 #pragma once
 
-#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -20,7 +19,9 @@
 #include <vector>
 
 #include "api/kafka/groups/coordinated_group.hpp"
+#include "api/kafka/share/letter_queue.hpp"
 #include "api/kafka/share/share_host.hpp"
+#include "api/kafka/share/write_queue.hpp"
 #include "base/expected.hpp"
 #include "service/group_members.hpp"
 
@@ -79,19 +80,19 @@ class ShareQueue {
   // This number grows with each change that has to be stored.
   std::uint64_t changes() const { return changes_; }
   // Calls `done` once all changes so far are stored, or have failed.
-  void when_stored(std::function<void(Code)> done);
+  void when_stored(std::function<void(Code)> done) { writes_.when_stored(std::move(done)); }
 
-  bool wants_write() const { return !unwritten_.empty() && next_write_at_ <= environment_.now; }
+  bool wants_write() const { return writes_.is_due(); }
   std::vector<StoredStart> begin_write();
   void on_stored(std::span<const StoredStart> written);
-  void on_no_space(std::span<const StoredStart> refused);
+  void on_no_space(std::span<const StoredStart> refused) { writes_.on_no_space(refused); }
 
   std::uint64_t due() const;
   void work();
   // The queue must be destroyed right after this call.
   void fail_pending(Code code);
   bool is_idle() const {
-    return waiters_.empty() && unwritten_.empty() && failing_.empty() && unlogged_.empty() &&
+    return waiters_.empty() && writes_.is_empty() && letters_.is_empty() && unlogged_.empty() &&
            ledger_.is_empty();
   }
   std::map<PartitionId, state::LockCount> locked_records() const;
@@ -107,8 +108,6 @@ class ShareQueue {
     SharePartition records;
     Turn turn = Turn::ready;
     std::uint64_t turn_number = 0;
-    bool is_unwritten = false;
-    bool is_in_flight = false;
     // Older batches of other partitions have filled the last read.
     bool is_read_alone = false;
     // The last read had this many bytes for each offset, which sizes the next one.
@@ -129,7 +128,6 @@ class ShareQueue {
   Loaded& load(PartitionId id);
   void make_ready(Loaded& partition);
   void after_change(Loaded& partition);
-  void write_later(Loaded& partition);
   std::optional<service::PartitionBounds> follow_deletions(Loaded& partition);
   bool is_delayed(std::uint64_t append_ms) const;
   std::uint32_t allowance(LockOwner owner) const;
@@ -144,7 +142,6 @@ class ShareQueue {
   void dispatch();
   void sweep();
   void forget(Loaded& partition);
-  void send_letters();
   void log_losses();
   service::Isolation isolation() const;
 
@@ -175,22 +172,8 @@ class ShareQueue {
   std::uint64_t next_sweep_at_ = 0;
 
   std::uint64_t changes_ = 0;
-  std::deque<PartitionId> unwritten_;
-  // These two count the partitions that have entered `unwritten_`, and those whose write has ended since.
-  std::uint64_t queued_count_ = 0;
-  std::uint64_t written_count_ = 0;
-  std::deque<std::pair<std::uint64_t, std::function<void(Code)>>> after_stored_;
-  // Nothing is delivered while this is set, because no acknowledgement could be stored.
-  bool lacks_space_ = false;
-  std::uint64_t next_write_at_ = 0;
-
-  // These partitions may have failed records, and take turns to send their letters.
-  std::set<PartitionId> failing_;
-  PartitionId last_lettered_{};
-  Subscription letters_;
-  // Workers have given these reasons for records that wait for their letters.
-  std::map<std::pair<PartitionId, Offset>, std::string> reasons_;
-  std::string why_skipped_;
+  WriteQueue writes_;
+  LetterQueue letters_;
   std::set<PartitionId> unlogged_;
   std::uint64_t next_log_at_ = 0;
   // The partitions' watches outlive the queue by some steps.
