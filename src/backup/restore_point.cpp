@@ -61,11 +61,13 @@ class WindowSearch {
     if (!state) return tl::unexpected(state.error());
     state::Tables tables = *state;
     Window& window = windows_.emplace_back(Window{stretch});
-    window.first.offset = window.last.offset = follow_topic(tables);
+    window.last.offset = follow_topic(tables);
+    window.first.offset = before_gap(window.last.offset, tables);
     return from.for_each_entry(stretch, [&](Index index, const EntryPtr& entry) -> Result<void> {
       tables.apply(index, *entry);
       window.last = {follow_topic(tables), std::max(window.last.time_ms.value_or(0), entry->time_ms)};
-      if (index <= stretch.usable_at) window.first = window.last;
+      if (index <= stretch.usable_at)
+        window.first = {before_gap(window.last.offset, tables), window.last.time_ms};
       // Only a limit after the time of the first entry is surely after the snapshot, too.
       if (!window.first.time_ms) window.first.time_ms = entry->time_ms;
       return {};
@@ -99,6 +101,12 @@ class WindowSearch {
  private:
   static tl::unexpected<Error> refused(const std::string& why) {
     return failure(std::errc::invalid_argument, why);
+  }
+
+  // All limits within a gap (LG13) keep the same messages.
+  std::optional<Offset> before_gap(std::optional<Offset> next, const state::Tables& tables) const {
+    if (!next || *next == 0) return next;
+    return tables.logs().find(partitions_.at(limit_.partition))->gaps.lowest(*next);
   }
 
   // Returns the partition's next offset. A name may have belonged to several topics, of which the last one is meant.

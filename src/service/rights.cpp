@@ -155,9 +155,7 @@ std::optional<ErrorAnswer> refuse_run_for(const Grant* grant, const RunRequest& 
   constexpr std::size_t bytes_max = 2 * command::program_value_bytes_max;
   const bool is_small = run.count == 1 && run.traces.size() <= 1 && run.commands.size() <= bytes_max;
   const auto commands = is_small ? command::read(run.commands.span(), 1) : std::nullopt;
-  if (commands && (command::is_program_write(commands->front()) ||
-                   std::holds_alternative<command::SkipRevisions>(commands->front())))
-    return refuse_for(grant, commands->front());
+  if (commands && command::is_program_write(commands->front())) return refuse_for(grant, commands->front());
   return denial("a token may run one put or deletion of one key, and only a member other commands",
                 "change the store by HTTP or gRPC");
 }

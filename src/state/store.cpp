@@ -9,6 +9,7 @@
 #include "base/assert.hpp"
 #include "state/command_cost.hpp"
 #include "state/epochs.hpp"
+#include "state/skipped_revisions.hpp"
 #include "state/tables.hpp"
 #include "state/transaction.hpp"
 
@@ -225,9 +226,12 @@ Outcome Store::run(const command::Compact& compaction, std::vector<Event>& event
   return {};
 }
 
-Outcome Store::run(const command::SkipRevisions& skip, std::vector<Event>& /*events*/) {
-  revision_ = std::max(revision_, skip.to);
-  return {};
+Outcome Store::run(const command::SkipRevisions& skip, std::vector<Event>& events) {
+  if (skip.to <= revision_) return {};
+  const std::string former = std::to_string(std::exchange(revision_, skip.to - 1));
+  command::Transaction note;
+  note.operations.emplace_back(command::Put{.key = skipped_revisions_key, .value = former, .always = true});
+  return run(note, events);
 }
 
 Outcome Store::run(const command::Revoke& revocation, std::vector<Event>& events) {

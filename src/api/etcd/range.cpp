@@ -10,6 +10,7 @@
 #include "api/etcd/costs.hpp"
 #include "api/etcd/keys.hpp"
 #include "api/etcd/past.hpp"
+#include "state/skipped_revisions.hpp"
 
 namespace bellwether::etcd {
 namespace {
@@ -138,7 +139,7 @@ std::optional<Status> check_revision(std::int64_t revision, const state::Store& 
   if (revision <= 0) return std::nullopt;  // the present
   const auto asked = static_cast<Revision>(revision);
   if (asked > store.revision()) return errors::future_revision;
-  if (asked < store.compacted()) return errors::compacted;
+  if (asked < store.compacted() || state::skipped_revisions_in(store).has(asked)) return errors::compacted;
   return std::nullopt;
 }
 

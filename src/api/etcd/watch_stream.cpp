@@ -9,6 +9,7 @@
 #include "api/etcd/errors.hpp"
 #include "api/etcd/keys.hpp"
 #include "service/topic_service.hpp"
+#include "state/skipped_revisions.hpp"
 
 namespace bellwether::etcd {
 namespace {
@@ -227,6 +228,10 @@ void WatchStream::serve(std::int64_t id, Watcher& watcher) {
   }
   const state::Store& store = watcher.source();
   if (watcher.has_lost_events()) return cancel(id, revision_, watcher.selection->earliest_start(store));
+  // The client has come from the source of an import, whose history this store lacks (KV18).
+  if (const auto skipped = state::skipped_revisions_in(store);
+      skipped.has(watcher.next() - 1) && skipped.has(watcher.next()))
+    return cancel(id, revision_, skipped.before);
   const Stamp stamp = shared_.headers.stamp();
   service::WorkService& workers = shared_.service.workers();
   if (workers.takes_at_once(watcher.selection->cost_of_taking(store, watcher.next())))

@@ -11,7 +11,7 @@ std::string_view bellwether::http::openapi() { return R"~json~(@openapi@)~json~"
 ]])
 
 bellwether_layer(http
-  SOURCES admitted_bytes.cpp append_call.cpp body_buffer.cpp call_input.cpp calls.cpp content_coding.cpp cross_site.cpp elections_text.cpp exposure_log.cpp forwarded.cpp gzip.cpp login_calls.cpp topics/group_bodies.cpp topics/library_commit.cpp topics/topic_bodies.cpp topics/topic_call.cpp topics/topic_routes.cpp message_pieces.cpp message_query.cpp message_text.cpp ndjson.cpp permission.cpp problems_call.cpp query_names.cpp topics/group_routes.cpp topics/job_query.cpp topics/job_routes.cpp topics/groups_json.cpp record_lines.cpp request.cpp request_parser.cpp request_span.cpp response.cpp server.cpp session.cpp tokens_text.cpp transaction_calls.cpp ${embedded}
+  SOURCES admitted_bytes.cpp append_call.cpp body_buffer.cpp call_input.cpp calls.cpp content_coding.cpp cross_site.cpp elections_text.cpp exposure_log.cpp forwarded.cpp gzip.cpp login_calls.cpp topics/group_bodies.cpp topics/library_commit.cpp topics/topic_bodies.cpp topics/topic_call.cpp topics/topic_routes.cpp message_pieces.cpp message_query.cpp message_text.cpp ndjson.cpp permission.cpp problems_call.cpp query_names.cpp topics/group_routes.cpp topics/job_query.cpp topics/job_routes.cpp topics/groups_json.cpp record_lines.cpp request.cpp request_parser.cpp request_span.cpp response.cpp revision_call.cpp server.cpp session.cpp tokens_text.cpp transaction_calls.cpp ${embedded}
   DEPENDS service access base dashboard protocol codec records state transport settings json_input tracing
   LIBRARIES bellwether_llhttp nlohmann_json::nlohmann_json ZLIB::ZLIB)
 # The callbacks in request_parser.cpp take llhttp's parser by the name that a field has, too: a shadow for clang alone.

@@ -20,6 +20,7 @@
 #include "api/http/openapi.hpp"
 #include "api/http/problems_call.hpp"
 #include "api/http/query_names.hpp"
+#include "api/http/revision_call.hpp"
 #include "api/http/tokens_text.hpp"
 #include "api/http/topics/group_bodies.hpp"
 #include "api/http/topics/group_routes.hpp"
@@ -148,6 +149,7 @@ const std::vector<Route> all = {
         "/v1/problems", Method::get, Right::token, list_problems, {"topic,group,after,scope"}, judges_grant},
     Route{"/v1/silences", Method::put, Right::operate, change_silence, {"kind,subject,for,pause,reason"}},
     Route{"/v1/silences", Method::remove, Right::operate, change_silence, {"kind,subject"}},
+    Route{"/v1/revision", Method::put, Right::operate, raise_revision, {"to"}},
     Route{"/v1/messages",
           Method::get,
           Right::read,

@@ -66,6 +66,7 @@ std::string how_to_start(const Options& options, const backup::Contents& content
         "the former cluster was secured: start this node with --secret. A new secret works, too, but clients "
         "then need new tokens and certificates\n";
   text += line_about_user(options.directory);
+  text += "the node must run the release of this command, or a later one\n";
   text += "start it: bellwether-node --data-dir " + settings::shell_word(options.directory);
   if (!bucket_url.empty()) {
     const bucket::Files& files = options.bucket_files;
@@ -85,7 +86,9 @@ std::string what_was_restored(const Options& options, const backup::Contents& co
                               const backup::Restored& restored) {
   std::string text =
       options.directory + " is the directory of the only member of the new cluster " + restored.cluster;
-  if (restored.named_topics == 0) {
+  const std::uint64_t kept =
+      restored.state.logs().messages().gaps.count(restored.first_offset, restored.next_offset);
+  if (restored.named_topics == 0 && kept == restored.next_offset - restored.first_offset) {
     text += ", with " + messages_in_words(restored.first_offset, restored.next_offset) + "\n";
   } else {
     text += "\n" + table_of_backed_up_topics(restored.state.logs(), restored.cut);

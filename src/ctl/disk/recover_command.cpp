@@ -73,7 +73,9 @@ constexpr const char* what_it_means =
     "recovered: bellwetherctl remove ID removes a dead member.\n"
     "All other members are refused from then on, and say so; each can join again with --rejoin, which moves "
     "its old\n"
-    "data aside, where bellwetherctl inspect still shows it.\n";
+    "data aside, where bellwetherctl inspect still shows it.\n"
+    "The node must then run the release of this command, or a later one: an earlier one takes the log for "
+    "damaged.\n";
 
 std::string what_was_done(const Survivor& survivor) {
   const std::string id = std::to_string(number(survivor.identity.id));

@@ -353,7 +353,7 @@ int run_import(const Options& options) {
     if (!options.yes) return not_done(fits.error().what + ". Nothing was stored");
     warn(fits.error().what);
   }
-  if (!options.log.dry_run && !options.keeps_revision) {
+  if (!options.keeps_revision) {
     if (const auto skipped = skip_revisions_of(*file, options); !skipped)
       return not_done(skipped.error().what +
                       ". Nothing was stored. With --keep-revision, restart all watchers after the import, or "

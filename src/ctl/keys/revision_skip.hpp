@@ -8,7 +8,7 @@
 
 namespace bellwether::ctl {
 
-// Does nothing if the store has reached the revision that the file names.
+// Does nothing if the store has reached the revision that the file names. A dry run only says what it would do.
 Result<void> skip_revisions_of(const KeyFile& file, const Options& options);
 
 }  // namespace bellwether::ctl

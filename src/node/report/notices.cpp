@@ -6,6 +6,7 @@
 #include "node/report/log.hpp"
 #include "node/report/refusals.hpp"
 #include "node/report/story.hpp"
+#include "state/floor.hpp"
 
 namespace bellwether::node {
 namespace {
@@ -47,6 +48,9 @@ void Notices::on_decided(const replication::DecidedEntry& decided, const replica
   } else if (const auto* updated = std::get_if<UpdateMember>(&content)) {
     log::info(name_of(updated->id) + " is at " + updated->address + " now, priority " +
               std::to_string(updated->priority));
+  } else if (const std::uint32_t level = level_raised_by(content); level > state::floor_level) {
+    log::info("the cluster uses level " + std::to_string(level) + " now, so release " +
+              std::string(state::floor_version) + " can no longer read its data");
   }
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <functional>
+#include <span>
 #include <utility>
 #include <variant>
 
@@ -48,9 +49,12 @@ StoreRelay::Calls StoreRelay::take_calls(std::deque<Call>& waiting) {
   std::size_t bytes = 0;
   while (!waiting.empty() && calls.size() < group_commands_max) {
     bytes += waiting.front().command.size();
-    if (!calls.empty() && bytes > group_bytes_max) break;
+    // A leader of the previous release refuses this command, and would refuse all others that come with it.
+    const bool goes_alone = command::has_one_that_skips(std::as_bytes(std::span(waiting.front().command)));
+    if (!calls.empty() && (goes_alone || bytes > group_bytes_max)) break;
     calls.push_back(std::move(waiting.front()));
     waiting.pop_front();
+    if (goes_alone) break;
   }
   return calls;
 }

@@ -111,6 +111,10 @@ class ByJson(EtcdTest):
         resumed = self.post(self.leader, "/v3/watch", {"create_request": {"key": key, "start_revision": before + 31}})
         resumed.readline()
         self.assertEqual(str(before + 1_000_030), json.loads(resumed.readline())["result"]["compact_revision"])
+        self.call("/v3/kv/range", {"key": key, "revision": before + 30}, status=400)
+        own = self.post(self.leader, "/v3/watch", {"create_request": {"key": key, "start_revision": before + 1}})
+        own.readline()
+        self.assertEqual(base64_of("5"), json.loads(own.readline())["result"]["events"][0]["kv"]["value"])
         export["header"] = {"revision": str(before + 5_000_000)}
         self.cluster.ctl("import", "--keep-revision", stdin=json.dumps(export).encode()).check_returncode()
         self.assertEqual(before + 1_000_031, revision())

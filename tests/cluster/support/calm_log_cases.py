@@ -46,6 +46,11 @@ def lists_of_the_most_logs_and_places(store: FullStore) -> None:
     remove_logs(store)
 
 
+@case("PUT /v1/revision")
+def skip_of_revisions(store: FullStore) -> None:
+    store.call("PUT", "/v1/revision?to=1000000000")
+
+
 @case("PUT /v1/silences", "DELETE /v1/silences")
 def the_most_silences(store: FullStore) -> None:
     paths = [f"/v1/silences?kind=stalled-group&subject={number}" for number in range(1_000)]

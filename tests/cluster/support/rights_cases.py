@@ -14,8 +14,6 @@ from small_grpc import message
 LEASE = 7
 # A compaction up to the revision 1 (src/protocol/command.hpp).
 COMPACTION = struct.pack("<BBHIQ", 5, 1, 0, 8, 1)
-# A skip to the revision 1.
-SKIP = struct.pack("<BBHIQ", 13, 1, 0, 8, 1)
 # A transaction that puts an empty value under app/run.
 PUT = struct.pack("<BBHI BIB H7sBI", 1, 1, 0, 20, 0, 1, 1, 7, b"app/run", 0, 0)
 unique = itertools.count(100)
@@ -118,8 +116,6 @@ class Cases:
             "consensus": {"type": "hbreq", "r": 8},
             "run": {"type": "run", "caller": 1, "sequence": 1, "count": 1, "body": COMPACTION},
             "run that writes one key": {"type": "run", "caller": next(unique), "sequence": 1, "count": 1, "body": PUT},
-            "run that skips revisions": {"type": "run", "caller": next(unique), "sequence": 1, "count": 1,
-                                         "body": SKIP},
             "abort-transaction": {"type": "abort-transaction", "producer": 1, "opened_at": 1},
             "renew": {"type": "renew", "sessions": []},
             "call-jobs": {"type": "call-jobs", "action": "take", "log": "app-jobs", "limit": 1, "body": b"app-workers"},
@@ -142,6 +138,7 @@ class Cases:
             "GET /v1/messages": [Http("GET", path), Http("HEAD", path)],
             "POST /v1/messages": [Http("POST", path, "hello"), Http("PUT", path, "hello")],
             "POST /v1/messages with a lock": [Http("POST", path, "hello", lock)],
+            "PUT /v1/revision": [Http(method, "/v1/revision?to=1")],
             "PUT /v1/silences": [SILENCE],
             "DELETE /v1/silences": [Http(method, SILENCE.target, before=(SILENCE,))],
             "DELETE /v1/transactions/*": [Http(method, "/v1/transactions/app-unknown", status=404)],

@@ -17,7 +17,8 @@ BODIES: dict[str, Any] = {
     "/v1/decode": {"values": []},
     "/v1/login": {"refresh_token": "text"},
 }
-QUERIES = {"/v1/silences": "kind=few-voters", "/v1/groups/{group}/{topic}/claim": "holder=7&for=1s"}
+QUERIES = {"/v1/silences": "kind=few-voters", "/v1/groups/{group}/{topic}/claim": "holder=7&for=1s",
+           "/v1/revision": "to=1000000"}
 
 
 class UnappliedInput(SharedClusterTest):

@@ -7,6 +7,7 @@
 #include <variant>
 
 #include "checks/epoch_model.hpp"
+#include "state/skipped_revisions.hpp"
 #include "world/violation.hpp"
 
 namespace bellwether::simulation {
@@ -255,7 +256,12 @@ Outcome StoreModel::run_one(const command::Command& command) {
     const auto delay = delays_.find(std::string(lift->key));
     if (delay != delays_.end() && delay->second == lift->since) delays_.erase(delay);
   } else if (const auto* skip = std::get_if<command::SkipRevisions>(&command)) {
-    revision_ = std::max(revision_, skip->to);
+    const std::string former = std::to_string(revision_);
+    if (skip->to > revision_) {
+      revision_ = skip->to - 1;
+      outcome = run({.operations = {command::Put{
+                         .key = state::skipped_revisions_key, .value = former, .always = true}}});
+    }
   } else if (const auto* revocation = std::get_if<command::Revoke>(&command)) {
     revoke(*revocation);
   } else if (const auto failed = consumer_groups_.run(command)) {
