@@ -56,6 +56,16 @@ Result<std::set<std::string>> with_leases(std::set<std::string> names, const Res
   return names;
 }
 
+// A key such as shards/1 may have the name of a lease without belonging to it.
+Result<bool> begins_with_leased_key(const Result<HttpAnswer>& lines) {
+  if (!lines) return tl::unexpected(lines.error());
+  if (lines->status == 404) return false;
+  if (lines->status != 200) return refusal_of_lock(*lines);
+  const auto first = nlohmann::json::parse(lines->body.substr(0, lines->body.find('\n')), nullptr, false);
+  if (!first.is_object()) return foreign_response();
+  return first.contains("lease");
+}
+
 }  // namespace
 
 EtcdBarrier::EtcdBarrier(const std::string& name, std::chrono::milliseconds ttl, AskMember ask)
@@ -93,6 +103,10 @@ asio::awaitable<Result<bool>> EtcdBarrier::is_first(std::uint64_t created) {
     const Result<LockEntry> contender = co_await read(name);
     if (!contender) co_return tl::unexpected(contender.error());
     if (contender->created == 0 || contender->created > created) continue;
+    const Result<HttpAnswer> lines = co_await ask("GET", path_ + name + "?lines");
+    const Result<bool> is_leased = begins_with_leased_key(lines);
+    if (!is_leased) co_return is_leased;
+    if (!*is_leased) continue;
     holder_ = name;
     co_return false;
   }

@@ -28,7 +28,7 @@ constexpr std::uint64_t spared_bytes_max = 1024 * limits::mib;
 // a disk that is about to be full, since all topics would then be refused until the pass has freed them.
 enum class Urgency { usual, last_space, full_disk, purge };
 
-// A disk is about to be full if messages have used three quarters of their space, and less than this is left.
+// A disk is about to be full if its member reports it as nearly full, and less than this is left for messages.
 constexpr std::uint64_t last_space_bytes = 1024 * limits::mib;
 
 // This search finds the start of the first batch that has an offset from `from` on and was appended at `since_ms` or later.

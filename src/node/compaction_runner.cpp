@@ -26,8 +26,14 @@ namespace bellwether::node {
 // append(), read() and work(), until end_job() leads to the next look().
 class CompactionRunner::Impl : public std::enable_shared_from_this<Impl> {
  public:
-  Impl(asio::io_context& io, service::TopicService& topics, Engine& engine)
-      : io_(io), topics_(topics), engine_(engine), timer_(io), thread_(io, 1) {}
+  Impl(asio::io_context& io, service::TopicService& topics, Engine& engine,
+       std::function<bool()> is_a_disk_filling)
+      : io_(io),
+        topics_(topics),
+        engine_(engine),
+        is_a_disk_filling_(std::move(is_a_disk_filling)),
+        timer_(io),
+        thread_(io, 1) {}
 
   void look_later() { after(looks_every, &Impl::look); }
   void note_compacted_topics();
@@ -96,6 +102,9 @@ class CompactionRunner::Impl : public std::enable_shared_from_this<Impl> {
   asio::io_context& io_;
   service::TopicService& topics_;
   Engine& engine_;
+  const std::function<bool()> is_a_disk_filling_;
+  // The last look has got this result from that function.
+  bool is_filling_ = false;
   const StepName name_{"compaction"};
   asio::steady_timer timer_;
   std::unordered_set<TopicId> compacted_;
@@ -179,10 +188,7 @@ PurgeAnswer CompactionRunner::Impl::purge(Index index) {
 compaction::Urgency CompactionRunner::Impl::urgency_of(PartitionId id) const {
   if (purge_ends_.contains(id)) return compaction::Urgency::purge;
   if (topics_.is_out_of_space()) return compaction::Urgency::full_disk;
-  const auto space = engine_.store().space();
-  const bool is_filling =
-      space && space->is_nearly_full() && space->free_for_messages() < compaction::last_space_bytes;
-  return is_filling ? compaction::Urgency::last_space : compaction::Urgency::usual;
+  return is_filling_ ? compaction::Urgency::last_space : compaction::Urgency::usual;
 }
 
 void CompactionRunner::Impl::end_purge_of(PartitionId id) {
@@ -207,6 +213,7 @@ void CompactionRunner::Impl::look() {
     return look_later();
   }
   ballot_ = replica().promised();
+  is_filling_ = is_a_disk_filling_();
   std::map<PartitionId, Offset> ends;
   Searches searches;
   for (const state::Partition* partition : choose_partitions()) {
@@ -415,8 +422,9 @@ void CompactionRunner::Impl::fail(PartitionId id, const std::string& reason) {
             " cannot be compacted: " + reason);
 }
 
-CompactionRunner::CompactionRunner(asio::io_context& io, service::TopicService& topics, Engine& engine)
-    : impl_(std::make_shared<Impl>(io, topics, engine)) {
+CompactionRunner::CompactionRunner(asio::io_context& io, service::TopicService& topics, Engine& engine,
+                                   std::function<bool()> is_a_disk_filling)
+    : impl_(std::make_shared<Impl>(io, topics, engine, std::move(is_a_disk_filling))) {
   impl_->note_compacted_topics();
   impl_->look_later();
 }

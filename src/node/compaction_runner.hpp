@@ -5,6 +5,7 @@
 
 #include <asio/io_context.hpp>
 #include <cstddef>
+#include <functional>
 #include <memory>
 
 #include "node/engine/engine.hpp"
@@ -14,7 +15,9 @@ namespace bellwether::node {
 
 class CompactionRunner {
  public:
-  CompactionRunner(asio::io_context& io, service::TopicService& topics, Engine& engine);
+  // `is_a_disk_filling` returns true if the disk of any member is about to be full.
+  CompactionRunner(asio::io_context& io, service::TopicService& topics, Engine& engine,
+                   std::function<bool()> is_a_disk_filling);
 
   void on_decided(const Entry& entry);
   void on_installed();

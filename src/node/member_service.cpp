@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "compaction/schedule.hpp"
 #include "node/options/host_names.hpp"
 #include "node/report/log.hpp"
 #include "node/report/story.hpp"
@@ -93,6 +94,16 @@ void MemberService::add_reports(std::vector<MemberStatus>& members) const {
     member.version = members_.release_of(member.id);
     if (member.reachable) member.free_for_messages_bytes = report_of(member.id).free_for_messages_bytes;
   }
+}
+
+bool MemberService::is_a_disk_filling() {
+  const Packet listed = members();
+  const auto* all = std::get_if<MembersAnswer>(&listed);
+  return all != nullptr && std::ranges::any_of(all->members, [this](const MemberStatus& member) {
+           const MemberReport report = report_of(member.id);
+           return member.reachable && report.is_disk_nearly_full &&
+                  report.free_for_messages_bytes.value_or(0) < compaction::last_space_bytes;
+         });
 }
 
 service::Vitals MemberService::vitals() {

@@ -47,7 +47,7 @@ class MemberService : public service::Service {
         disk_watch_(io, engine.replica(), engine.store(),
                     [&engine] { return engine.disk_report().dead_bytes; }),
         limit_watch_(io, engine.replica(), std::move(other_limits)),
-        compaction_(io, logs_, engine),
+        compaction_(io, logs_, engine, [this] { return is_a_disk_filling(); }),
         store_(io, status.self, engine),
         revocations_(std::move(keyring), store_, std::move(on_revoked)),
         jobs_(io, status.self, engine, *this) {}
@@ -137,6 +137,7 @@ class MemberService : public service::Service {
     return id == status_.self ? own_report() : members_.report_of(id);
   }
   void add_reports(std::vector<MemberStatus>& members) const;
+  bool is_a_disk_filling();
   Packet refer_to_leader() const;
   void watch_commits();
   void notify_waits();

@@ -5,10 +5,12 @@
 #pragma once
 
 #include <chrono>
+#include <memory>
 #include <string>
 
 #include "base/result.hpp"
 #include "client/http_call.hpp"
+#include "client/http_client.hpp"
 #include "client/key_lock.hpp"
 #include "client/members.hpp"
 #include "ctl/jobs/signals.hpp"
@@ -48,6 +50,8 @@ class HeldKey {
  private:
   asio::awaitable<Result<client::HttpAnswer>> send(client::HttpCall call,
                                                    std::chrono::milliseconds held) const;
+  template <typename Value>
+  Result<Value> until_signal(asio::awaitable<Result<Value>> work) const;
   std::chrono::milliseconds patience() const;
 
   const Options& options_;
@@ -55,6 +59,8 @@ class HeldKey {
   // The member that answered last is the first.
   mutable client::Members members_;
   mutable bool has_reached_cluster_ = false;
+  // until_signal() owns this client.
+  mutable std::weak_ptr<client::HttpClient> http_;
   client::KeyLock lock_;
 };
 

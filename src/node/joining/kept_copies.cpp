@@ -23,12 +23,13 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// Tells the copy of a leave from that of a rejoin, which may hold messages that the cluster does not have and so is not
+// Tells the copy of a member that has left or was removed from that of a rejoin, which may hold messages that the cluster does not have and so is not
 // offered for deletion.
 std::optional<storage::Identity> leaver_in(const fs::path& folder) {
   const auto text = storage::read_whole_file(folder / "identity.json");
   const auto identity = text ? storage::decode_identity(*text) : tl::unexpected(text.error());
-  if (!identity || identity->membership != storage::Membership::left) return std::nullopt;
+  using enum storage::Membership;
+  if (!identity || (identity->membership != left && identity->membership != removed)) return std::nullopt;
   return *identity;
 }
 
@@ -74,8 +75,13 @@ Result<void> delete_if_redundant(const fs::path& folder, const std::vector<Lacki
             " that --retain-age or --retain-bytes has dropped elsewhere. If you do not need them: rm -r " +
             settings::shell_word(folder.string()));
   }
-  // The identity goes last, so that the next start finishes an interrupted deletion.
   std::error_code error;
+  if (const fs::path target = fs::read_symlink(folder / "log", error); !error) {
+    return failure(std::errc::file_exists, "the log in this node's former data is a link to " +
+                                               target.string() + ". Delete what is there, and then: rm -r " +
+                                               settings::shell_word(folder.string()));
+  }
+  // The identity goes last, so that the next start finishes an interrupted deletion.
   fs::remove_all(folder / "log", error);
   if (!error) fs::remove_all(folder, error);
   if (error) return failure(std::errc::io_error, "cannot delete " + folder.string() + ": " + error.message());
@@ -100,7 +106,8 @@ std::uint64_t bytes_on_disk(const fs::path& folder) {
 
 KeptCopies copies_of(const fs::path& directory) {
   KeptCopies copies;
-  add_folders(directory.parent_path(), directory.filename().string() + ".left-", copies);
+  for (const char* kind : {".left-", ".removed-"})
+    add_folders(directory.parent_path(), directory.filename().string() + kind, copies);
   add_folders(directory, "aside-", copies);
   std::ranges::sort(copies.folders);
   return copies;

@@ -1,4 +1,6 @@
 """What a member is there for: a learner, a node of higher priority, a leader by order; and the eviction of the silent."""
+import re
+
 from case import ClusterTest, SharedClusterTest, thorough
 from harness import packets
 from harness.waiting import until
@@ -198,7 +200,8 @@ class Eviction(SharedClusterTest):
         gone.start("--clusterip", self.leader.address, "--rejoin")
         self.is_a_new_member(gone)
         self.assertIn("was removed from the cluster", gone.said())
-        self.assertTrue((gone.directory / f"data.removed-{old_id}").exists(), list(gone.directory.iterdir()))
+        deletion = rf"has deleted its former data in .*data.removed-{old_id}"
+        until(lambda: re.search(deletion, gone.said()), "the copy is deleted")
 
     def test_by_hand_of_one_that_runs_ends_it_whatever_its_flags(self):
         members = self.members()
