@@ -51,4 +51,6 @@ class Volume(ClusterTest):
         self.assertEqual(4, self.node.wait_for_exit(), self.node.said())
         self.node.start("--clusterip", self.first.address, "--rejoin")
         self.is_back_as(3)
-        self.assertTrue((self.node.data / "aside-2-1" / "log").is_dir(), list(self.node.data.iterdir()))
+        copy = self.node.data / "aside-2-1"
+        until(lambda: f"has deleted its former data in {copy}" in self.node.said(), "it has caught up")
+        self.assertFalse(copy.exists())

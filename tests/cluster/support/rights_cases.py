@@ -68,6 +68,8 @@ def as_json(value: Any) -> Any:
 
 class Cases:
     """Makes what the requests refer to. `call` sends a request with all rights, and returns the answer's body."""
+    # A call that needs the newest level gets this status.
+    status_at_newest_level = 200
 
     def __init__(self, call: Callable[[Http], bytes], token: str, cluster: str) -> None:
         self.call, self.token, self.cluster = call, token, cluster
@@ -100,7 +102,7 @@ class Cases:
             "append": {"type": "append", "message": "hello"},
             "append with a lock": {"type": "append", "message": "hello",
                                    "lock": {"key": "app/key", "session": self.session}},
-            "backup": {"type": "backup", "level": 11},
+            "backup": {"type": "backup", "level": 12},
             "read": {"type": "read", "log": "app-log"},
             "append-to": {"type": "append-to", "log": "app-log", "message": "hello"},
             "change-log": {"type": "change-log", "action": "set", "log": "app-log"},
@@ -138,7 +140,7 @@ class Cases:
             "GET /v1/messages": [Http("GET", path), Http("HEAD", path)],
             "POST /v1/messages": [Http("POST", path, "hello"), Http("PUT", path, "hello")],
             "POST /v1/messages with a lock": [Http("POST", path, "hello", lock)],
-            "PUT /v1/revision": [Http(method, "/v1/revision?to=1")],
+            "PUT /v1/revision": [Http(method, "/v1/revision?to=1", status=self.status_at_newest_level)],
             "PUT /v1/silences": [SILENCE],
             "DELETE /v1/silences": [Http(method, SILENCE.target, before=(SILENCE,))],
             "DELETE /v1/transactions/*": [Http(method, "/v1/transactions/app-unknown", status=404)],

@@ -52,7 +52,7 @@ class LocalStoreTest : public testing::Test {
   Verdict begin_to_add(const std::string& json) {
     auto verdict = std::make_shared<std::string>();
     auto [service, checks] = defined(json);
-    registry->add(std::move(service), std::move(checks), false, {}, "127.0.0.1", nullptr, into(verdict));
+    registry->add(std::move(service), std::move(checks), {}, {}, "127.0.0.1", nullptr, into(verdict));
     return verdict;
   }
   std::string add(const std::string& json) {

@@ -453,7 +453,8 @@ std::string StoreModel::difference_of_keys(const state::Store& store) const {
   if (all_of(store.keys()) != present_) return "one history: other records";
   std::uint64_t bytes = sessions_.size() * session_overhead_bytes;
   for (const auto& [key, record] : present_) bytes += counted_bytes(record);
-  if (store.key_count() != present_.size() || store.bytes() != bytes)
+  const std::size_t own_keys = present_.count(std::string(state::skipped_revisions_key));
+  if (store.key_count() != present_.size() - own_keys || store.bytes() != bytes)
     return "one history: the store counts its records wrongly";
   if (all_of(store.keys_at(compacted_)) != compacted_state_)
     return "compaction keeps the present: other records at the compacted revision";
