@@ -49,7 +49,8 @@ class OffsetSkips(BackupTest):
         restore = ("restore", self.folder, "--data-dir", self.cluster.directory / "new")
         self.assertIn("or the word clock", self.ctl(*restore, "--skip-offsets", "many", status=2))
         self.assertIn("smaller number", self.ctl(*restore, "--skip-offsets", str(2**53), status=1))
-        self.assertRegex(self.ctl(*restore), r"(?s)skips 10\d{5} to 10\d{5} offsets.*what applications must do.*Streams")
+        self.assertRegex(self.ctl(*restore),
+                         r"(?s)skips 10\d{5} to 10\d{5} offsets.*what applications must do.*Streams")
 
     def check_readers_of_the_default_topic(self, node: Node, expected: list[tuple[int, str]]) -> None:
         texts = [text for _, text in expected]

@@ -118,10 +118,11 @@ class Upgrade(UpgradeTest):
         for leader in (older, newer):
             self.move_leader(leader)
             self.assertEqual([200, 200], [post(leader.name, "a"), post(leader.name, "b")])
-            self.assertIn(b"Nothing was stored. With --keep-revision", self.cluster.ctl("import", stdin=from_etcd).stderr)
+            refused = self.cluster.ctl("import", stdin=from_etcd)
+            self.assertIn(b"Nothing was stored. With --keep-revision", refused.stderr)
         self.restart(older, programs())
         self.assertEqual([200, 200, 422], [post(older.name, "c"), post("new", "d"), post("new", "e")])
-        self.assertEqual("a\na\nd\n", self.ctl("tail", "--local", "--clusterip", self.cluster.wait_for_leader().address))
+        self.assertEqual("a\na\nd\n", self.ctl("tail"))
         older.stop()
         with self.starting(OLD_PROGRAMS):
             older.start(*older.flags)

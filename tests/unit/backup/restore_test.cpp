@@ -86,18 +86,16 @@ TEST_F(Restore, LI10RefusesTheLoginsThatWereRevokedAtItsPointOrAtTheBackupsEnd) 
     ASSERT_TRUE(restore_to({.offset = {}, .time_ms = time_ms}));
     const auto found = log();
     EXPECT_EQ(*found.decided_state().store().revoked().names(), names) << time_ms;
-    EXPECT_EQ(found.decided_state().level(), state::login_revocations_level);
+    EXPECT_EQ(found.decided_state().level(), state::messages_gaps_level);
   }
 }
 
-TEST_F(Restore, LI10RaisesTheLevelOnlyForALoginOfANewerBackup) {
+TEST_F(Restore, LI10RevokesALoginOfANewerBackupAtALevelThatAllowsIt) {
   LogLimit limit;
   ASSERT_TRUE(limit.revoked_later.add({"web", {"02865e"}}));
-  EXPECT_EQ(restore_to(limit).value().state.level(), state::dated_epochs_level);
-  fs::remove_all(data());
   ASSERT_TRUE(limit.revoked_later.add({"sso:ann", {}}));
   const auto restored = restore_to(limit);
-  EXPECT_EQ(restored.value().state.level(), state::login_revocations_level);
+  EXPECT_EQ(restored.value().state.level(), state::messages_gaps_level);
   EXPECT_TRUE(restored.value().state.store().revoked().has(std::string(32, '0') + " sso:ann"));
 }
 
