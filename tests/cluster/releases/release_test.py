@@ -30,6 +30,8 @@ from small_kafka_groups import CONSUMER_DESCRIBE
 from small_kafka_share import COPIES, DEAD_LETTERS, EARLIEST, Worker, error_in, group_configs, share_offsets
 
 RELEASES = pathlib.Path(__file__).resolve().parents[2] / "releases"
+# A restore leaves a gap in the offsets of the topic `messages`, which needs this level.
+LEVEL_AFTER_RESTORE = 12
 with_kcat = unittest.skipUnless(shutil.which("kcat"), "kcat is not installed")
 
 
@@ -471,7 +473,7 @@ class Release(ReleaseData, ClusterTest):
 
     # ---- the eighth release, which has jobs that wait for a retry
 
-    def check_retries(self, release, level=10):
+    def check_retries(self, release, level):
         """An HTTP worker has released each unfinished job once. A new leader begins their back-off again."""
         queue = expected_of(release)["http_queue"]
         group, topic = queue["group"], queue["topic"]
@@ -495,7 +497,7 @@ class Release(ReleaseData, ClusterTest):
     def test_of_133608f3_opens_whole_with_its_groups_and_its_queues(self):
         self.check_consumer_protocol("133608f3")
         self.check_queue("133608f3")
-        self.check_retries("133608f3")
+        self.check_retries("133608f3", level=10)
 
     @with_kcat
     def test_backup_of_133608f3_is_restored_topic_by_topic(self):
@@ -505,14 +507,14 @@ class Release(ReleaseData, ClusterTest):
     def test_backup_of_133608f3_is_restored_whole_and_its_topics_with_gaps_one_by_one(self):
         self.check_topics_with_gaps(self.check_restore("133608f3"))
         self.check_queue("133608f3")
-        self.check_retries("133608f3")
+        self.check_retries("133608f3", LEVEL_AFTER_RESTORE)
 
     @with_kcat
     @s3_server.needs_s3_server
     def test_bucket_of_133608f3_is_restored_whole(self):
         self.check_bucket_restore("133608f3")
         self.check_queue("133608f3")
-        self.check_retries("133608f3")
+        self.check_retries("133608f3", LEVEL_AFTER_RESTORE)
 
     @s3_server.needs_s3_server
     def test_bucket_of_133608f3_is_continued(self):
@@ -572,10 +574,10 @@ class Release(ReleaseData, ClusterTest):
         self.cluster.ctl("append", "--topic", topic, "new").check_returncode()
         self.assertEqual(["new"], [job["message"] for job in worker.take(10)])
 
-    def check_queues_and_schemas(self, release):
+    def check_queues_and_schemas(self, release, level):
         expected = expected_of(release)
         self.check_queue(release)
-        self.check_retries(release, level=11)
+        self.check_retries(release, level)
         self.check_waiting_jobs(expected["long_queue"], "job", {"share.window.mode": "unfinished"})
         self.check_waiting_jobs(expected["delayed_queue"], "delayed", {"share.delivery.delay.ms": "1000"})
         for node in self.cluster.nodes:
@@ -585,7 +587,7 @@ class Release(ReleaseData, ClusterTest):
     @with_kcat
     def test_of_2b311abe_opens_whole_with_its_groups_queues_and_schemas(self):
         self.check_consumer_protocol("2b311abe")
-        self.check_queues_and_schemas("2b311abe")
+        self.check_queues_and_schemas("2b311abe", level=11)
 
     @with_kcat
     def test_backup_of_2b311abe_is_restored_topic_by_topic(self):
@@ -594,13 +596,13 @@ class Release(ReleaseData, ClusterTest):
     @with_kcat
     def test_backup_of_2b311abe_is_restored_whole_and_its_topics_with_gaps_one_by_one(self):
         self.check_topics_with_gaps(self.check_restore("2b311abe"))
-        self.check_queues_and_schemas("2b311abe")
+        self.check_queues_and_schemas("2b311abe", LEVEL_AFTER_RESTORE)
 
     @with_kcat
     @s3_server.needs_s3_server
     def test_bucket_of_2b311abe_is_restored_whole(self):
         self.check_bucket_restore("2b311abe")
-        self.check_queues_and_schemas("2b311abe")
+        self.check_queues_and_schemas("2b311abe", LEVEL_AFTER_RESTORE)
 
     @s3_server.needs_s3_server
     def test_bucket_of_2b311abe_is_continued(self):
