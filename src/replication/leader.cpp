@@ -170,7 +170,7 @@ void Leader::append(RequestId request, const Group& group, Bytes messages, const
   if (batch_.bytes_with(group.bytes) > core_.options.batch_bytes_max) seal();
   if (group.key != no_key) {
     if (answer_known_key(request, group.key, group.checksum)) return;
-    // An append that is repeated while the cluster is being closed to strangers would otherwise be stored twice.
+    // An append that is retried while the cluster is being secured would otherwise be stored twice.
     const bool may_be_older = core_.options.serves_strangers && terms.former_key != no_key;
     if (may_be_older && answer_known_key(request, terms.former_key, group.checksum)) return;
     if (group.checksum != 0 && !core_.log.tail_state().has_key_digests())

@@ -20,7 +20,8 @@ struct WaitedGroup {  // by which the replicated tables know an append
   Sequence sequence = 0;
   AppendKey key = no_key;
   std::uint32_t digest = 0;
-  std::uint32_t commands = 0;  // of a RunDone: the number of the group in its entry
+  // For a RunDone, this is the number of the command group within its entry.
+  std::uint32_t commands = 0;
 };
 
 class Waiters {

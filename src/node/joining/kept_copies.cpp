@@ -23,8 +23,8 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// Tells the copy of a member that has left or was removed from that of a rejoin, which may hold messages that the cluster does not have and so is not
-// offered for deletion.
+// Returns the identity in the folder if that member has left or was removed. Any other copy comes from a rejoin, and may have
+// messages that the cluster lacks, so it is neither deleted nor offered for deletion.
 std::optional<storage::Identity> leaver_in(const fs::path& folder) {
   const auto text = storage::read_whole_file(folder / "identity.json");
   const auto identity = text ? storage::decode_identity(*text) : tl::unexpected(text.error());
