@@ -338,6 +338,10 @@ bool has_one_for_window_mode(std::span<const std::byte> bytes) {
   return has_group_edits(bytes, sets_window_mode);
 }
 
+bool has_one_for_failed_records(std::span<const std::byte> bytes) {
+  return has_group_edits(bytes, sets_failed_records);
+}
+
 bool has_one_for_logins(std::span<const std::byte> bytes) {
   for (FieldReader in(bytes); in.left() > 0;) {
     const EncodedCommand encoded = take_encoded_command(in);

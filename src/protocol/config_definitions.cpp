@@ -80,6 +80,8 @@ std::span<const ConfigDefinition> config_definitions() {
       {"segment.index.bytes", int32, "10485760", files},
       {"segment.jitter.ms", int64, "0", files},
       {"segment.ms", int64, "604800000", "If set, even a small partition is compacted after this time."},
+      {"share.keep.unfinished", boolean, "false",
+       "Whether retention.ms spares unfinished jobs, and dead letters that were not redriven."},
       {"unclean.leader.election.enable", boolean, "false", majority}};
   return all;
 }

@@ -76,8 +76,10 @@ std::span<const ConfigDefinition> group_config_definitions() {
       bounded("share.delivery.count.limit", "5", 2, share_attempts_max,
               "A record fails after this many attempts."),
       bounded(delivery_delay_config, "0", 0, 604'800'000, "A record waits this long after its append."),
+      {failed_records_config, text, "skip",
+       "What happens to a record that has run out of attempts, and gets no dead letter.", 0, "retry, skip"},
       bounded("share.heartbeat.interval.ms", "5000", 5'000, 15'000, "How often a member sends a heartbeat."),
-      {"share.isolation.level", text, "read_uncommitted",
+      {"share.isolation.level", text, "read_committed",
        "Whether records of open and aborted transactions are delivered.", 0,
        "read_committed, read_uncommitted"},
       bounded("share.partition.max.record.locks", "2000", 100, share_window_max,
@@ -137,6 +139,20 @@ bool sets_window_mode(std::string_view edits) {
   return edits.find(std::string(window_mode_config) + '=') != std::string_view::npos;
 }
 
+bool sets_failed_records(std::string_view edits) {
+  return edits.find(std::string(failed_records_config) + '=') != std::string_view::npos;
+}
+
+std::string edits_for_http_group(std::string_view configs) {
+  std::string edits;
+  for (const auto& [name, value] : {std::pair{failed_records_config, "retry"},
+                                    {retry_backoff_config, "5000"},
+                                    {window_mode_config, "unfinished"}}) {
+    if (!find_config(configs, name)) edits += config_edit(name, value);
+  }
+  return edits;
+}
+
 ShareSettings::ShareSettings(std::string_view configs) {
   const auto text = [configs](std::string_view name) {
     const ConfigDefinition& definition = *find_group_definition(name);
@@ -162,6 +178,7 @@ ShareSettings::ShareSettings(std::string_view configs) {
   heartbeat_interval_ms = integer("share.heartbeat.interval.ms");
   dead_letter_topic = text(dead_letter_topic_config);
   copies_records = ascii::equals_ignoring_case(text(dead_letter_copy_config), "true");
+  retries_failed = text(failed_records_config) == "retry";
   backoff_ms = static_cast<std::uint32_t>(integer(retry_backoff_config));
   backoff_ms_max = static_cast<std::uint32_t>(integer(retry_backoff_max_config));
   worker_locks_max = static_cast<std::uint32_t>(integer(worker_limit_config));
@@ -177,6 +194,10 @@ std::uint32_t ShareSettings::backoff_after(std::uint8_t ended_attempts) const {
 bool takes_dead_letters(std::string_view topic_configs) {
   return ascii::equals_ignoring_case(find_config(topic_configs, dead_letter_allowance_config).value_or(""),
                                      "true");
+}
+
+bool keeps_unfinished(std::string_view topic_configs) {
+  return ascii::equals_ignoring_case(find_config(topic_configs, keep_unfinished_config).value_or(""), "true");
 }
 
 }  // namespace bellwether

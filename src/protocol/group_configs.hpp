@@ -28,6 +28,9 @@ constexpr std::string_view worker_limit_config = "share.worker.max.record.locks"
 constexpr std::string_view delivery_delay_config = "share.delivery.delay.ms";
 // Kafka lacks this config, too, and it needs state::sparse_windows_level.
 constexpr std::string_view window_mode_config = "share.window.mode";
+// Kafka lacks the last two configs, and they need state::kept_jobs_level. The second one is a config of a topic.
+constexpr std::string_view failed_records_config = "share.failed.records";
+constexpr std::string_view keep_unfinished_config = "share.keep.unfinished";
 
 // `bellwetherctl redrive` commits as the consumer group whose name is that of the share group with this ending.
 constexpr std::string_view redrive_group_suffix = ".redrive";
@@ -46,9 +49,13 @@ tl::expected<std::string, std::string> group_config_edit(std::string_view name,
 // Returns true if the edits set one of the configs that Kafka lacks.
 bool sets_job_configs(std::string_view edits);
 bool sets_window_mode(std::string_view edits);
+bool sets_failed_records(std::string_view edits);
+// Returns the edits for a group that a `take` creates: those of its defaults that these configs lack (QU23).
+std::string edits_for_http_group(std::string_view configs);
 namespace command {
 // Returns true if one of these valid commands sets share.window.mode.
 bool has_one_for_window_mode(std::span<const std::byte> bytes);
+bool has_one_for_failed_records(std::span<const std::byte> bytes);
 }  // namespace command
 
 struct ShareSettings {
@@ -75,6 +82,8 @@ struct ShareSettings {
   // The name is empty if failed records are skipped.
   std::string dead_letter_topic;
   bool copies_records = false;
+  // A record that has run out of attempts, and gets no dead letter, repeats its last attempt (QU23).
+  bool retries_failed = false;
   // The first three are 0 if they are turned off.
   std::uint32_t backoff_ms = 0;
   std::uint32_t worker_locks_max = 0;
@@ -84,5 +93,7 @@ struct ShareSettings {
 
 // Returns true if a topic with these configs has errors.deadletterqueue.group.enable=true (QU11).
 bool takes_dead_letters(std::string_view topic_configs);
+// Returns true if a topic with these configs has share.keep.unfinished=true (QU24).
+bool keeps_unfinished(std::string_view topic_configs);
 
 }  // namespace bellwether

@@ -3,6 +3,7 @@
 #include <string>
 #include <utility>
 
+#include "protocol/group_configs.hpp"
 #include "protocol/limits.hpp"
 #include "protocol/topic_configs.hpp"
 #include "state/tables.hpp"
@@ -101,6 +102,7 @@ TopicDecision decide_change(const state::Topics& topics, const ChangeTopicReques
 }
 
 std::uint32_t level_for(const ChangeTopicRequest& change) {
+  if (keeps_unfinished(change.config_edits)) return state::kept_jobs_level;
   const TopicPolicy policy = policy_of(change.config_edits);
   const bool shortens =
       change.action == ChangeTopicRequest::Action::trim || change.retain_ms.value_or(0) != 0;

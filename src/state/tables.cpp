@@ -22,8 +22,10 @@ constexpr std::uint64_t leaderships_passed_over = 1'000;
 std::uint32_t level_for_commands(const Bytes& commands, std::uint32_t present) {
   const auto bytes = commands.span();
   if (present < revision_skips_level && command::has_one_that_skips(bytes)) return revision_skips_level;
-  const bool has_groups = present < sparse_windows_level && command::has_one_for_readers(bytes);
-  if (has_groups && command::has_one_for_window_mode(bytes)) return sparse_windows_level;
+  const bool has_groups = present < kept_jobs_level && command::has_one_for_readers(bytes);
+  if (has_groups && command::has_one_for_failed_records(bytes)) return kept_jobs_level;
+  if (has_groups && present < sparse_windows_level && command::has_one_for_window_mode(bytes))
+    return sparse_windows_level;
   if (has_groups && present < jobs_level && command::has_one_for_jobs(bytes)) return jobs_level;
   if (has_groups && present < share_groups_level && command::has_one_for_share_groups(bytes))
     return share_groups_level;

@@ -63,6 +63,8 @@ constexpr std::uint32_t messages_gaps_level = key_digests_level;
 static_assert(messages_gaps_level == ResetCluster::messages_skip_level);
 // The same level allows the command that skips revisions (KV18).
 constexpr std::uint32_t revision_skips_level = key_digests_level;
+// At the same level every leader retries failed jobs, and keeps unfinished ones, where configs say so (QU23, QU24).
+constexpr std::uint32_t kept_jobs_level = key_digests_level;
 // This release understands all levels up to this one.
 constexpr std::uint32_t newest_level = key_digests_level;
 
