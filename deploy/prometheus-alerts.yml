@@ -192,6 +192,20 @@ groups:
         annotations:
           summary: "The locks of share group {{ $labels.subject }} keep expiring, so its jobs run more than once"
           description: "Set a worker limit, renew the locks, or lengthen them. bellwetherctl doctor gives the command."
+      - alert: BellwetherQueueDelayTooLong
+        expr: bellwether:problem{kind="delay-too-long"}
+        for: 5m
+        labels: {severity: warning, problem: delay-too-long}
+        annotations:
+          summary: "The jobs of share group {{ $labels.subject }} are deleted before they are due"
+          description: "Shorten its delay, or keep the jobs longer. bellwetherctl doctor gives the command."
+      - alert: BellwetherHeldTopic
+        expr: bellwether:problem{kind="held-topic"}
+        for: 5m
+        labels: {severity: warning, problem: held-topic}
+        annotations:
+          summary: "Unfinished jobs or dead letters keep topic {{ $labels.subject }} for over twice its retention"
+          description: "The topic grows until they are finished or given up. bellwetherctl doctor names the group."
       - alert: BellwetherOldTransaction
         expr: bellwether:problem{kind="old-transaction"}
         for: 5m

@@ -10,6 +10,7 @@
 #include "node/report/log.hpp"
 #include "node/report/story.hpp"
 #include "node/report/topic_metrics.hpp"
+#include "protocol/group_configs.hpp"
 #include "protocol/limits.hpp"
 #include "service/group_members.hpp"
 #include "service/lock_counts.hpp"
@@ -125,13 +126,16 @@ service::Vitals MemberService::vitals() {
     return member.second.report.is_disk_nearly_full || !engine_.replica().peer(member.first).has_room;
   });
   for (const auto& [name, topic] : logs_.logs().all()) {
-    vitals.topics.push_back({.name = name,
-                             .partitions = topic.partitions.size(),
-                             .live_bytes = needs_sizes ? logs_.usage_of(topic).live_bytes : 0,
-                             .retain_ms = topic.retain_ms,
-                             .retain_bytes = topic.policy.retain_bytes.value_or(0),
-                             .is_compacted = topic.policy.compacts,
-                             .is_cut_short = retention_watch_.is_cut_short(topic.id)});
+    vitals.topics.push_back(
+        {.name = name,
+         .partitions = topic.partitions.size(),
+         .live_bytes = needs_sizes ? logs_.usage_of(topic).live_bytes : 0,
+         .retain_ms = topic.retain_ms,
+         .retain_bytes = topic.policy.retain_bytes.value_or(0),
+         .is_compacted = topic.policy.compacts,
+         .is_cut_short = retention_watch_.is_cut_short(topic.id),
+         .expires_jobs = topic.retain_ms > 0 && topic.policy.deletes && !keeps_unfinished(topic.configs),
+         .hold = retention_.hold_of(topic)});
     if (disk_watch_.growth_if_fastest(topic.id) > 0) vitals.fastest_topic = name;
   }
   vitals.near_limits = limit_watch_.near_limits();

@@ -42,7 +42,7 @@ class MemberService : public service::Service {
         members_(members),
         tails_(io, engine, *this),
         logs_(io, status.self, engine, members, tails_),
-        retention_(io, logs_, engine),
+        retention_(io, logs_, engine, RetentionRunner::holds_in(store_)),
         retention_watch_(io, logs_),
         disk_watch_(io, engine.replica(), engine.store(),
                     [&engine] { return engine.disk_report().dead_bytes; }),

@@ -100,11 +100,11 @@ void MemberTopics::change(ChangeTopicRequest request, OnDone done) {
   if (request.action != ChangeTopicRequest::Action::trim || topic == nullptr ||
       !request.empty_ranges.empty() || !transactions().was_ever_used() || !leadership().is_here())
     return submit(request, std::move(done));
-  auto on_found = [this, retain_ms = topic->retain_ms, policy = topic->policy, epoch = leadership().epoch,
+  auto on_found = [this, retain_ms = topic->retain_ms, configs = topic->configs, epoch = leadership().epoch,
                    done = std::move(done)](const ChangeTopicRequest& trim) {
     // The trim must not follow a change of the settings by which it was decided.
     const state::Topic* now = engine_.replica().tail_state().logs().find(trim.id);
-    const bool is_outdated = now != nullptr && (now->retain_ms != retain_ms || now->policy != policy);
+    const bool is_outdated = now != nullptr && (now->retain_ms != retain_ms || now->configs != configs);
     if (is_outdated || !leadership().is_here() || leadership().epoch != epoch)
       return done(tl::unexpected(
           refusal(ErrorCode::retry, "the topic's settings or the leader have just changed", "try again")));

@@ -80,7 +80,10 @@ std::span<const ConfigDefinition> config_definitions() {
       {"segment.index.bytes", int32, "10485760", files},
       {"segment.jitter.ms", int64, "0", files},
       {"segment.ms", int64, "604800000", "If set, even a small partition is compacted after this time."},
-      {"share.keep.unfinished", boolean, "false",
+      // Kafka lacks this config. It has no default, so a tool that copies all configs of a topic gets it only if it is set.
+      {"share.keep.unfinished",
+       boolean,
+       {},
        "Whether retention.ms spares unfinished jobs, and dead letters that were not redriven."},
       {"unclean.leader.election.enable", boolean, "false", majority}};
   return all;

@@ -35,6 +35,12 @@ struct Vitals {
     // The member runs, but takes no part, because its files may be an old copy (OC3).
     bool is_in_doubt = false;
   };
+  // Unfinished jobs or dead letters of this share group keep a message of this age from expiring (QU24).
+  struct Hold {
+    std::string group;
+    bool is_for_letters = false;
+    std::uint64_t age_ms = 0;
+  };
   struct Topic {
     std::string name;
     std::uint64_t partitions = 1;
@@ -44,6 +50,9 @@ struct Vitals {
     std::uint64_t retain_bytes = 0;
     bool is_compacted = false;
     bool is_cut_short = false;
+    // The topic's `retain_ms` also deletes unfinished jobs.
+    bool expires_jobs = false;
+    std::optional<Hold> hold = {};
   };
   struct Notice {
     std::string subject;

@@ -53,6 +53,7 @@ struct Monitor::Facts {
     // In an outdated copy, groups and transactions only seem to stand still.
     if (!is_current()) return result;
     check_topics(topics, *history, now, result);
+    check_job_retention(members, topics, result);
     check_services(store, nodes, *history, now, result);
     return result;
   }

@@ -56,6 +56,7 @@ std::string silence_command(const Problem& problem) {
     case Kind::no_backup:
       return "bellwetherctl " + verb;
     case Kind::failed_jobs:
+    case Kind::held_topic:
     case Kind::open_access:
     case Kind::differing_flag:
     case Kind::retention_at_risk:

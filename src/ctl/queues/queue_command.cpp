@@ -9,9 +9,11 @@
 #include "ctl/cluster/member_status.hpp"
 #include "ctl/cluster/problems_view.hpp"
 #include "ctl/commands.hpp"
+#include "ctl/topics/job_retention.hpp"
 #include "ctl/topics/queue_view.hpp"
 #include "ctl/topics/topic_commands.hpp"
 #include "protocol/group_configs.hpp"
+#include "protocol/topic_name.hpp"
 #include "settings/shell_word.hpp"
 #include "state/tables.hpp"
 
@@ -34,17 +36,17 @@ class QueueSetup {
           "--partitions cannot be used, because the group " + name_ +
               " reads other topics; use bellwetherctl topic TOPIC --partitions N for each of them");
     }
-    const bool sets_mode = group_.is_null() || options_.log.configs.contains(std::string(window_mode_config));
-    const std::uint32_t level = sets_mode ? cluster_level() : 0;
-    auto configured = add_configs().and_then([this] { return add_window_mode(); });
-    if (level != 0 && level < state::sparse_windows_level && !config(window_mode_config).empty()) {
-      const std::string line =
-          "raised the cluster to level " + std::to_string(state::sparse_windows_level) +
-          " for share.window.mode, so its members cannot go back to a release without that level";
+    const std::uint32_t level = cluster_level();
+    auto done = add_configs().and_then([this] { return add_window_mode(); }).and_then([this] {
+      return add_topics();
+    });
+    if (level != 0 && level < needed_level_) {
+      const std::string line = "raised the cluster to level " + std::to_string(needed_level_) +
+                               ", so its members cannot go back to a release without that level";
       changes_ += line + "\n";
       if (options_.json) warn(line);
     }
-    return configured.and_then([this] { return serves_other_topics() ? Result<void>() : add_topics(); });
+    return done;
   }
 
   const std::string& path() const { return path_; }
@@ -82,32 +84,67 @@ class QueueSetup {
 
   Result<void> put_configs(const Json& edits) {
     const Json body = {{"configs", edits}};
-    return ask_for_json(options_, {"PUT", path_, body.dump()}).map([this](const Json& group) {
+    return ask_for_json(options_, {"PUT", path_, body.dump()}).map([&](const Json& group) {
       configs_ = group.at("configs");
+      const auto sets = [&](std::string_view name) {
+        return edits.contains(name) && configs_.contains(name);
+      };
+      if (sets(window_mode_config)) needed_level_ = std::max(needed_level_, state::sparse_windows_level);
+      if (sets(failed_records_config)) needed_level_ = state::kept_jobs_level;
     });
+  }
+
+  // A config that is missing from a finished queue was removed on purpose. `work` and `take` give a group only some
+  // configs, and leave the others to this command.
+  bool is_finished() const {
+    Json others = configs_;
+    for (const std::string_view name : {dead_letter_topic_config, dead_letter_copy_config})
+      others.erase(name);
+    if (configs_.contains(failed_records_config)) {
+      for (const std::string_view name : {failed_records_config, retry_backoff_config, window_mode_config})
+        others.erase(name);
+    }
+    return has_own_topic() && config(dead_letter_topic_config) == name_ + ".dead" && !others.empty();
+  }
+
+  Json usual_configs() const {
+    Json usual = {{dead_letter_topic_config, name_ + ".dead"},
+                  {dead_letter_copy_config, "true"},
+                  {retry_backoff_config, "5000"}};
+    if (serves_other_topics()) {
+      // A group with neither back-off nor dead letters drops its jobs in any outage.
+      const bool is_bare =
+          !configs_.contains(dead_letter_topic_config) && !configs_.contains(retry_backoff_config);
+      return is_bare && is_log_name(name_ + ".dead") ? usual : Json::object();
+    }
+    usual.update({{offset_reset_config, "earliest"}, {worker_limit_config, "1"}});
+    return is_finished() ? Json::object() : usual;
+  }
+
+  // Only a new delay or a new topic is checked, so the command can still show and repair a group whose jobs expire.
+  Result<void> check_retentions(const Json& edits) const {
+    const bool sets_delay = edits.contains(delivery_delay_config);
+    const std::uint64_t delay_ms = delay_ms_in(sets_delay ? edits : configs_);
+    if (has_own_topic() || serves_other_topics())
+      return sets_delay ? check_delay_in_topics(options_, group_, delay_ms) : Result<void>();
+    return check_delay(options_, name_, delay_ms, name_);
   }
 
   // Configs may exist before their group, and only a change without edits returns them then.
   Result<void> add_configs() {
     if (auto read = put_configs(Json::object()); !read) return read;
-    Json edits = {{offset_reset_config, "earliest"},
-                  {dead_letter_topic_config, name_ + ".dead"},
-                  {dead_letter_copy_config, "true"},
-                  {retry_backoff_config, "5000"},
-                  {worker_limit_config, "1"}};
-    // `work` gives a group that it creates only these configs, and leaves the others to this command.
-    const Json configs_of_work = {{dead_letter_topic_config, name_ + ".dead"},
-                                  {dead_letter_copy_config, "true"}};
-    // A config that is missing from a finished queue was removed on purpose.
-    const bool is_finished =
-        has_own_topic() && config(dead_letter_topic_config) == name_ + ".dead" && configs_ != configs_of_work;
-    if (is_finished || serves_other_topics()) edits.clear();
+    Json edits = usual_configs();
     for (const auto& known : configs_.items()) edits.erase(known.key());
     for (const auto& [name, value] : options_.log.configs) {
       edits[name] = value.empty() ? Json() : Json(value);
       if (config(name) == value) edits.erase(name);
     }
-    if (edits.empty()) return {};
+    if (auto checked = check_retentions(edits); !checked || edits.empty()) return checked;
+    // The topic of the letters comes first, or a running group would skip the jobs that fail meanwhile.
+    if (const Json letters = edits.value(dead_letter_topic_config, Json());
+        group_.is_object() && letters.is_string()) {
+      if (auto added = add_dead_letter_topic(letters); !added) return added;
+    }
     if (auto stored = put_configs(edits); !stored) return stored;
     if (group_.is_object()) {
       for (const auto& edit : edits.items())
@@ -124,30 +161,57 @@ class QueueSetup {
   }
 
   Result<void> add_topics() {
-    return add_dead_letter_topic()
+    if (serves_other_topics()) return {};
+    return add_dead_letter_topic(config(dead_letter_topic_config))
         .and_then([this] { return add_topic(name_, options_.log.parts, false); })
+        .and_then([this] { return check_retentions(Json::object()); })
         .and_then([this] { return add_starts(); });
   }
 
-  Result<void> add_dead_letter_topic() {
-    const std::string topic = config(dead_letter_topic_config);
-    return topic.empty() ? Result<void>() : add_topic(topic, std::nullopt, true);
+  Result<void> add_dead_letter_topic(const std::string& topic) {
+    if (!is_log_name(topic) || std::exchange(letters_, topic) == topic) return {};
+    return add_topic(topic, std::nullopt, true);
   }
 
   Result<void> add_topic(const std::string& topic, std::optional<std::uint32_t> partitions,
                          bool takes_letters) {
     const auto found = ask_about_topic(options_, topic);
     if (!found && found.error().code != no_such_topic) return tl::unexpected(found.error());
+    const Json configs = found ? Json::parse(found->json).value("configs", Json::object()) : Json::object();
     Json change = Json::object();
     if (!found || partitions.value_or(0) > found->partitions) change["partitions"] = partitions.value_or(1);
-    const std::string allowance(dead_letter_allowance_config);
-    if (takes_letters &&
-        !(found && Json::parse(found->json).value("configs", Json::object()).contains(allowance)))
-      change["configs"][allowance] = "true";
+    if (takes_letters && !configs.contains(dead_letter_allowance_config))
+      change["configs"][dead_letter_allowance_config] = "true";
+    const std::string line = (found ? "changed the topic " : "created the topic ") + topic + "\n";
+    if ((!found || topic == name_ + ".dead") && !configs.contains(keep_unfinished_config)) {
+      const auto is_kept = put_keeping_jobs(topic, change);
+      if (!is_kept) return tl::unexpected(is_kept.error());
+      if (*is_kept) return changes_ += line, Result<void>();
+    }
     if (change.empty()) return {};
     return ask_about_topic(options_, topic, change.dump()).map([&](const TopicFacts& /*changed*/) {
-      changes_ += (found ? "changed the topic " : "created the topic ") + topic + "\n";
+      changes_ += line;
     });
+  }
+
+  // Makes the change together with share.keep.unfinished. Returns false if that config is refused, because the queue has
+  // to work during an upgrade, and for a token that may not change topics.
+  Result<bool> put_keeping_jobs(const std::string& topic, Json change) {
+    change["configs"][keep_unfinished_config] = "true";
+    const auto response = ask_http(options_.members, options_.timeout,
+                                   {"PUT", "/v1/topics/" + topic, change.dump()}, {}, Retry::writes_too);
+    const auto json = response.and_then(json_about_logs);
+    if (json) return needed_level_ = state::kept_jobs_level, true;
+    const int status = response ? response->status : 0;
+    const bool needs_upgrade =
+        status == 501 ||
+        (status == 400 && json.error().what.find(keep_unfinished_config) != std::string::npos);
+    if (!needs_upgrade && status != 403) return tl::unexpected(json.error());
+    warn("a retention of " + topic + " would also delete unfinished jobs; " +
+         (needs_upgrade ? "once all members are upgraded" : "with a token that may manage the topic") +
+         ", run: bellwetherctl topic " + topic + " --config " + std::string(keep_unfinished_config) +
+         "=true");
+    return false;
   }
 
   // With its starts the group counts the jobs that wait, and those that are lost, before any worker has run. A group
@@ -175,6 +239,10 @@ class QueueSetup {
   Json group_;
   Json configs_ = Json::object();
   std::string changes_;
+  // This dead-letter topic has been seen to already.
+  std::string letters_;
+  // The changes so far have needed this level.
+  std::uint32_t needed_level_ = 0;
 };
 
 }  // namespace
@@ -184,7 +252,9 @@ int run_queue(const Options& options) {
   const auto group = setup.run().and_then([&] { return ask_about_groups(options, setup.path()); });
   if (!group) {
     if (!options.json) print(setup.changes());
-    return not_done(group.error().what);
+    const char* state =
+        setup.changes().empty() ? "" : "the queue is incomplete, and another run goes on with it: ";
+    return not_done(state + group.error().what);
   }
   if (options.json) return print(group->dump(-1, ' ', true) + "\n");
   const std::string name = log_name_in(options);

@@ -142,13 +142,13 @@ class JobWorker {
 
   asio::awaitable<void> take_jobs() {
     // The first calls have a timeout, and the first take does not wait, so that a wrong address or name shows at once.
-    CallMember call_member = [this](client::HttpCall call) {
+    const CallMember call_member = [this](client::HttpCall call) {
       return http_->call(std::move(call),
                          {.until = WorkClock::now() + options_.timeout, .cancellation = preparing_});
     };
-    const auto failure = co_await prepare_worker_group(std::move(call_member), group_, topic_);
+    const auto failure = co_await prepare_worker_group(call_member, group_, topic_);
     if (failure && !is_stopping_) start_jobs(tl::unexpected(*failure));
-    for (bool is_first = true; !is_stopping_;) {
+    for (bool is_first = true; !is_stopping_; is_first = false) {
       const auto running = static_cast<std::uint32_t>(runs_.size());
       if (running >= options_.parallel) {
         co_await job_ended_.wait();
@@ -156,13 +156,14 @@ class JobWorker {
       }
       const std::chrono::seconds wait = is_first ? std::chrono::seconds(0) : take_waits;
       client::HttpTerms terms{.held = wait, .cancellation = taking_};
-      if (std::exchange(is_first, false)) terms.until = WorkClock::now() + options_.timeout;
+      if (is_first) terms.until = WorkClock::now() + options_.timeout;
       const std::string call =
           "take?limit=" + std::to_string(std::min(options_.parallel - running, jobs_per_call_max)) +
           "&wait=" + std::to_string(wait.count()) + "s";
       auto taking = post(call, std::move(terms));
       const client::HttpClient::Outcome response = co_await std::move(taking);
       if (!is_stopping_ || (response && response->status == 200)) start_jobs(response);
+      if (is_first && !is_stopping_) co_await check_worker_group(call_member, group_, topic_);
     }
     while (!runs_.empty()) co_await job_ended_.wait();
     io_.stop();

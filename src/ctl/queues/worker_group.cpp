@@ -9,7 +9,6 @@
 #include "ctl/commands.hpp"
 #include "ctl/topics/queue_view.hpp"
 #include "protocol/group_configs.hpp"
-#include "protocol/topic_configs.hpp"
 #include "protocol/topic_name.hpp"
 #include "settings/shell_word.hpp"
 
@@ -20,10 +19,6 @@ using Json = nlohmann::json;
 
 std::string config_in(const Json& object, std::string_view name) {
   return object.value("configs", Json::object()).value(std::string(name), "");
-}
-
-bool has_backoff(const Json& group) {
-  return parse_config_integer(config_in(group, retry_backoff_config)).value_or(0) > 0;
 }
 
 class WorkerGroup {
@@ -39,24 +34,30 @@ class WorkerGroup {
     const Reply topic = co_await ask("GET", "/v1/topics/" + topic_, "");
     if (topic.status != 200) co_return;
     const Reply group = co_await ask("GET", path_, "");
-    const bool is_new = group.status == 404;
-    if (!is_new && (group.status != 200 || !is_share_group(group.body))) co_return;
-    // Configs may exist before their group, and only a change without edits returns them then.
-    Reply configs = group;
-    if (!group.body.contains("configs")) configs = co_await ask("PUT", path_, R"({"configs":{}})");
-    if (configs.status != 200) co_return;
-    std::string letters = config_in(configs.body, dead_letter_topic_config);
-    if (letters.empty() && is_new) letters = co_await add_dead_letters(configs.body);
+    if (group.status != 404) co_return;
+    const Reply configs = co_await ask_for_configs();
+    if (configs.status == 200 && config_in(configs.body, dead_letter_topic_config).empty())
+      co_await add_dead_letters(configs.body);
+  }
+
+  asio::awaitable<void> check() {
+    Reply configs = co_await ask("GET", path_, "");
+    if (configs.status == 200 && !configs.body.contains("configs")) configs = co_await ask_for_configs();
+    if (configs.status != 200 || config_in(configs.body, failed_records_config) == "retry") co_return;
+    const std::string letters = config_in(configs.body, dead_letter_topic_config);
     if (letters.empty()) {
-      complain("drops failed jobs, because it has no dead-letter topic");
+      // `queue` adds dead letters to a group of another name only if that has no back-off.
+      const bool gets_letters = group_ == topic_ || config_in(configs.body, retry_backoff_config).empty();
+      complain("it has no dead-letter topic",
+               "queue " + settings::shell_word(group_) +
+                   (gets_letters ? "" : " --config " + std::string(failed_records_config) + "=retry"));
       co_return;
     }
     const Reply found = co_await ask("GET", "/v1/topics/" + letters, "");
     if (found.status == 404 || (found.status == 200 && !takes_letters(found))) {
-      complain("drops failed jobs, because its dead-letter topic " + printable(letters) +
-               (found.status == 404 ? " does not exist" : " does not allow dead letters"));
-    } else if (is_new && !has_backoff(configs.body)) {
-      complain("is new, and keeps failed jobs in " + letters + ", but its retries have no pause");
+      complain("its dead-letter topic " + letters +
+                   (found.status == 404 ? " does not exist" : " does not allow dead letters"),
+               "topic " + letters + " --config " + std::string(dead_letter_allowance_config) + "=true");
     }
   }
 
@@ -87,33 +88,34 @@ class WorkerGroup {
     co_return reply;
   }
 
-  // Returns the name of the dead-letter topic, or an empty text if the group gets none.
-  asio::awaitable<std::string> add_dead_letters(Json configs) {
+  // Configs may exist before their group, and only a change without edits returns them then.
+  asio::awaitable<Reply> ask_for_configs() { return ask("PUT", path_, R"({"configs":{}})"); }
+
+  asio::awaitable<void> add_dead_letters(Json configs) {
     const std::string name = (is_log_name(group_ + ".dead") ? group_ : topic_) + ".dead";
-    if (name == topic_) co_return "";
+    if (name == topic_) co_return;
     Reply topic = co_await ask("GET", "/v1/topics/" + name, "");
     if (topic.status == 404) {
       Json settings;
-      settings["configs"][std::string(dead_letter_allowance_config)] = "true";
+      settings["configs"][dead_letter_allowance_config] = "true";
+      settings["configs"][keep_unfinished_config] = "true";
       topic = co_await ask("PUT", "/v1/topics/" + name, settings.dump());
+      // A cluster refuses the second config until its upgrade is complete.
+      settings["configs"].erase(keep_unfinished_config);
+      if (topic.status == 400 || topic.status == 501)
+        topic = co_await ask("PUT", "/v1/topics/" + name, settings.dump());
     }
-    if (topic.status != 200 || !takes_letters(topic)) co_return "";
+    if (topic.status != 200 || !takes_letters(topic)) co_return;
     Json change;
-    change["configs"][std::string(dead_letter_topic_config)] = name;
+    change["configs"][dead_letter_topic_config] = name;
     if (config_in(configs, dead_letter_copy_config).empty())
-      change["configs"][std::string(dead_letter_copy_config)] = "true";
-    const Reply changed = co_await ask("PUT", path_, change.dump());
-    co_return changed.status == 200 ? name : "";
+      change["configs"][dead_letter_copy_config] = "true";
+    co_await ask("PUT", path_, change.dump());
   }
 
-  // `queue` completes only a group that has the name of its topic.
-  void complain(const std::string& what) const {
-    if (failure) return;
-    const std::string name = printable(settings::shell_word(group_));
-    warn("the group " + printable(group_) + " " + what + "; " +
-         (group_ == topic_ ? "for a queue with back-off and dead letters, run: bellwetherctl queue " + name +
-                                 " --config " + std::string(retry_backoff_config) + "=5000"
-                           : "set its configs with: bellwetherctl queue " + name + " --config KEY=VALUE"));
+  void complain(const std::string& reason, const std::string& remedy) const {
+    warn(printable("the group " + group_ + " drops failed jobs, because " + reason +
+                   "; to keep them, run: bellwetherctl " + remedy));
   }
 
   const CallMember call_;
@@ -129,6 +131,11 @@ asio::awaitable<std::optional<client::HttpFailure>> prepare_worker_group(CallMem
   WorkerGroup setup(std::move(call), std::move(group), std::move(topic));
   co_await setup.prepare();
   co_return setup.failure;
+}
+
+asio::awaitable<void> check_worker_group(CallMember call, std::string group, std::string topic) {
+  WorkerGroup setup(std::move(call), std::move(group), std::move(topic));
+  co_await setup.check();
 }
 
 }  // namespace bellwether::ctl

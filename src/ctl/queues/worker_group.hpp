@@ -18,5 +18,7 @@ using CallMember = std::function<asio::awaitable<client::HttpClient::Outcome>(cl
 // read the topic.
 asio::awaitable<std::optional<client::HttpFailure>> prepare_worker_group(CallMember call, std::string group,
                                                                          std::string topic);
+// Only the first take gives a new group its defaults, so this check has to follow it.
+asio::awaitable<void> check_worker_group(CallMember call, std::string group, std::string topic);
 
 }  // namespace bellwether::ctl

@@ -11,6 +11,7 @@
 #include "ctl/table.hpp"
 #include "ctl/terminal.hpp"
 #include "ctl/topics/group_view.hpp"
+#include "ctl/topics/job_retention.hpp"
 #include "ctl/topics/queue_view.hpp"
 #include "ctl/topics/topic_commands.hpp"
 
@@ -98,6 +99,12 @@ int set_group_configs(const Options& options, const std::string& path) {
   Json change;
   for (const auto& [name, value] : options.log.configs)
     change["configs"][name] = value.empty() ? Json() : Json(value);
+  if (const std::uint64_t delay_ms = delay_ms_in(change.at("configs")); delay_ms > 0) {
+    const auto before = ask_for_json(options, {.target = path});
+    const auto checked = before && is_share_group(*before) ? check_delay_in_topics(options, *before, delay_ms)
+                                                           : Result<void>();
+    if (!checked) return not_done(checked.error().what);
+  }
   const auto group = ask_for_json(options, {"PUT", path, change.dump()});
   if (!group) return not_done(group.error().what);
   if (options.json) return print(group->dump(-1, ' ', true) + "\n");

@@ -19,6 +19,7 @@
 #include "ctl/table.hpp"
 #include "ctl/terminal.hpp"
 #include "ctl/topics/group_view.hpp"
+#include "ctl/topics/job_retention.hpp"
 #include "protocol/config_definitions.hpp"
 #include "protocol/plain_json.hpp"
 
@@ -136,15 +137,23 @@ Offset first_younger(const Options& options, const std::string& path, const Json
 
 struct RetentionLoss {
   std::uint64_t messages = 0;
-  // If restores have skipped offsets on both sides of the cut, all messages of that partition count.
+  // Unfinished jobs count, although they may be spared. So do all messages of a partition in which restores have skipped
+  // offsets on both sides of the cut.
   bool is_upper_bound = false;
 };
+
+// Returns the topic with the fields and the configs that the change gives it.
+Json topic_after(Json topic, const Json& change) {
+  topic.update(change, true);
+  return topic;
+}
 
 // Estimates how many messages the change deletes. For a size it assumes that all messages are equally large.
 RetentionLoss messages_lost_by(const Options& options, const std::string& path, const Json& stored,
                                const Json& change) {
-  Json changed = stored;
-  changed.update(change);
+  const Json changed = topic_after(stored, change);
+  // Without share.keep.unfinished, the retention deletes what it has spared so far.
+  const bool releases_jobs = keeps_jobs(stored) && !keeps_jobs(changed);
   const auto limit = [](const Json& topic, const char* name) {
     return topic.value("cleanup", "delete") == "compact" ? UINT64_MAX
                                                          : number_at(topic, name).value_or(UINT64_MAX);
@@ -153,14 +162,14 @@ RetentionLoss messages_lost_by(const Options& options, const std::string& path, 
   if (messages == 0) return {};
   const auto message_bytes = std::max<std::uint64_t>(1, stored.at("bytes").get<std::uint64_t>() / messages);
   std::uint64_t lost = 0;
-  bool is_upper_bound = false;
+  bool is_upper_bound = keeps_jobs(changed);
   for (const Json& partition : stored.at("offsets")) {
     const auto first = partition.at("first").get<Offset>();
     const auto next = partition.at("next").get<Offset>();
     const std::uint64_t held = partition.value("messages", next - first);
     std::uint64_t kept = held;
     if (const auto age_ms = limit(changed, "retention_ms");
-        age_ms < limit(stored, "retention_ms") && first < next) {
+        (releases_jobs || age_ms < limit(stored, "retention_ms")) && first < next) {
       const Offset cut = std::clamp(first_younger(options, path, partition, age_ms), first, next);
       // The count is taken on the side of the cut where no restore has skipped offsets.
       kept = next - cut <= held ? next - cut : held - std::min(held, cut - first);
@@ -331,6 +340,12 @@ int run_log(const Options& options) {
   if (change.empty()) return print_answer(options, {.target = path}, show_topic);
   const auto before = ask_for_json(options, {.target = path + "?brief"});
   const Json fields = with_fields_of_configs(change, asked);
+  const bool affects_jobs = before && (fields.contains("retention_ms") || fields.contains("cleanup") ||
+                                       keeps_jobs(*before) != keeps_jobs(topic_after(*before, fields)));
+  if (affects_jobs) {
+    const auto checked = check_delays_of_groups(options, topic_after(*before, fields));
+    if (!checked) return not_done(checked.error().what);
+  }
   if (!is_change_meant(options, path, before, fields)) return 1;
   const bool is_new = !before && before.error().what.starts_with("there is no topic");
   // A mistyped name creates a topic. The note goes to stderr, because scripts read the table.
@@ -341,6 +356,7 @@ int run_log(const Options& options) {
       });
   if (status == 0 && (before || is_new))
     warn_of_unused_settings(fields, before ? before->value("cleanup", "delete") : "delete");
+  if (status == 0 && affects_jobs) warn_of_holds(options, topic_after(*before, fields));
   return status;
 }
 

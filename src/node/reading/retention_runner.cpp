@@ -1,9 +1,11 @@
 #include "node/reading/retention_runner.hpp"
 
 #include <algorithm>
+#include <memory>
 #include <utility>
 
 #include "node/reading/empty_ranges.hpp"
+#include "protocol/group_configs.hpp"
 
 namespace bellwether::node {
 namespace {
@@ -17,9 +19,27 @@ constexpr std::size_t partitions_per_look = 1'000;
 
 }  // namespace
 
-RetentionRunner::RetentionRunner(asio::io_context& io, service::TopicService& topics, const Engine& engine)
-    : topics_(topics), engine_(engine), timer_(io) {
+RetentionRunner::RetentionRunner(asio::io_context& io, service::TopicService& topics, const Engine& engine,
+                                 FindHolds find_holds)
+    : topics_(topics), engine_(engine), find_holds_(std::move(find_holds)), timer_(io) {
   look_later();
+}
+
+// A new leader's store may lack the last resets until a read of the latest store has succeeded.
+RetentionRunner::FindHolds RetentionRunner::holds_in(service::StoreService& store) {
+  return [&store](const state::Topic& topic, std::function<void(std::optional<Holds>)> done) {
+    store.ask(
+        service::StoreService::Freshness::latest, service::own_work, access::Right::token,
+        [partitions = topic.partitions.size()](const state::Store& seen) {
+          return Cost{.records = seen.readers().size() * partitions + seen.readers().offset_count()};
+        },
+        [name = topic.name, partitions = topic.partitions](const state::Store& seen) {
+          return state::job_holds(seen.readers(), name, partitions);
+        },
+        [done = std::move(done)](tl::expected<Holds, ErrorAnswer> holds) {
+          done(holds ? std::optional(*std::move(holds)) : std::nullopt);
+        });
+  };
 }
 
 void RetentionRunner::look_later() {
@@ -32,11 +52,11 @@ void RetentionRunner::look_later() {
 }
 
 void RetentionRunner::look(std::uint64_t now_ms) {
-  if (!topics_.is_prepared() || !topics_.leadership().is_here()) return;
+  if (!topics_.is_prepared() || !topics_.leadership().is_here()) return searched_.clear();
   const state::Topics& topics = topics_.logs();
   const state::Topics::ByName& all = topics.all();
-  if (searched_ms_.size() > 2 * all.size())
-    std::erase_if(searched_ms_, [&](const auto& searched) { return topics.find(searched.first) == nullptr; });
+  if (searched_.size() > 2 * all.size())
+    std::erase_if(searched_, [&](const auto& searched) { return topics.find(searched.first) == nullptr; });
   // A search may end at once, and its trim may change the table. So the topics are chosen first.
   std::vector<state::Topic> due;
   std::size_t partitions = 0;
@@ -111,24 +131,24 @@ void RetentionRunner::trim_by_size() {
 
 bool RetentionRunner::is_due(const state::Topic& topic, std::uint64_t now_ms) const {
   if (topic.retain_ms == 0 || topic.retain_ms >= now_ms || !topic.policy.deletes) return false;
-  const auto searched = searched_ms_.find(topic.id);
-  if (searched == searched_ms_.end() || searched->second > now_ms) return true;
-  return now_ms - searched->second >=
+  const auto searched = searched_.find(topic.id);
+  if (searched == searched_.end() || searched->second.at_ms > now_ms) return true;
+  return now_ms - searched->second.at_ms >=
          std::clamp(topic.retain_ms / searches_per_retention, search_pause_ms_min, search_pause_ms_max);
 }
 
 void RetentionRunner::search(const state::Topic& topic, std::uint64_t now_ms) {
-  searched_ms_[topic.id] = now_ms;
+  searched_[topic.id].at_ms = now_ms;
   const auto since = [partitions = topic.partitions](std::uint64_t time_ms) {
     std::vector<service::TimeLookup> all;
     for (const PartitionId partition : partitions) all.push_back({partition, time_ms});
     return all;
   };
   ++in_flight_;
-  auto with_oldest = lifetime_.guard([this, id = topic.id, retain_ms = topic.retain_ms, since,
-                                      young_ms = now_ms - topic.retain_ms](const auto& oldest) {
+  auto with_oldest = lifetime_.guard([this, topic, now_ms, since](const auto& oldest) {
     if (!oldest) return void(--in_flight_);
-    auto with_young = lifetime_.guard([this, id, retain_ms, young_ms, oldest = *oldest](auto young) {
+    const std::uint64_t young_ms = now_ms - topic.retain_ms;
+    auto with_young = lifetime_.guard([this, topic, now_ms, young_ms, oldest = *oldest](auto young) {
       --in_flight_;
       if (!young) return;
       // A partition without an expired message is not trimmed. It may begin before the gap of a recovery,
@@ -136,24 +156,67 @@ void RetentionRunner::search(const state::Topic& topic, std::uint64_t now_ms) {
       for (std::size_t at = 0; at < oldest.size(); ++at) {
         if (oldest[at].time_ms.value_or(young_ms) >= young_ms) (*young)[at].offset = 0;
       }
-      trim(id, retain_ms, *young);
+      spare_jobs({topic, now_ms, oldest, *std::move(young)});
     });
     topics_.find_times(since(young_ms), service::own_work, std::move(with_young));
   });
   topics_.find_times(since(0), service::own_work, std::move(with_oldest));
 }
 
+// The groups are read last, so that the trim follows every reset and every new group as closely as possible (QU24).
+void RetentionRunner::spare_jobs(Search search) {
+  const bool has_expired = std::ranges::max(search.young, {}, &service::OffsetAndTime::offset).offset > 0;
+  if (!has_expired || !keeps_unfinished(search.topic.configs)) {
+    searched_[search.topic.id].hold.reset();
+    return trim(search);
+  }
+  ++in_flight_;
+  const auto found = std::make_shared<Search>(std::move(search));
+  find_holds_(found->topic, lifetime_.guard([this, found](const std::optional<Holds>& holds) {
+    --in_flight_;
+    if (!holds) return;
+    apply_holds(*found, *holds);
+    trim(*found);
+  }));
+}
+
+void RetentionRunner::apply_holds(Search& search, const Holds& holds) {
+  std::optional<service::Vitals::Hold>& longest = searched_[search.topic.id].hold;
+  longest.reset();
+  for (std::size_t at = 0; at < holds.size(); ++at) {
+    const state::JobHold& hold = holds[at];
+    Offset& first = search.young[at].offset;
+    if (hold.offset >= first) continue;
+    first = hold.offset;
+    // The age of a held message is known once it is the oldest. A start before the last markers holds no job.
+    const state::Partition* partition = topics_.logs().find(search.topic.partitions[at]);
+    const service::OffsetAndTime& oldest = search.oldest[at];
+    if (partition == nullptr || hold.offset > oldest.offset || hold.offset >= partition->committed_end())
+      continue;
+    const std::uint64_t age_ms = search.now_ms - oldest.time_ms.value_or(search.now_ms);
+    if (!longest || age_ms > longest->age_ms) longest = {hold.group, hold.is_for_letters, age_ms};
+  }
+}
+
+std::optional<service::Vitals::Hold> RetentionRunner::hold_of(const state::Topic& topic) const {
+  const auto searched = searched_.find(topic.id);
+  if (searched == searched_.end() || topic.retain_ms == 0 || !topic.policy.deletes) return std::nullopt;
+  return searched->second.hold;
+}
+
 // A partition whose oldest message here has not expired is not trimmed, because other members may have
 // earlier messages whose age this member does not know. A trim that fails is retried after the next search.
-void RetentionRunner::trim(TopicId id, std::uint64_t retain_ms,
-                           const std::vector<service::OffsetAndTime>& young) {
-  const state::Topic* const topic = topics_.logs().find(id);
-  if (topic == nullptr || topic->retain_ms != retain_ms || !topics_.leadership().is_here()) return;
-  ChangeTopicRequest request{.action = ChangeTopicRequest::Action::trim, .log = topic->name, .id = id};
-  for (std::size_t number = 0; number < young.size(); ++number) {
+void RetentionRunner::trim(const Search& search) {
+  const state::Topic* const topic = topics_.logs().find(search.topic.id);
+  if (topic == nullptr || topic->retain_ms != search.topic.retain_ms ||
+      topic->configs != search.topic.configs || !topics_.leadership().is_here())
+    return;
+  ChangeTopicRequest request{.action = ChangeTopicRequest::Action::trim, .log = topic->name, .id = topic->id};
+  for (std::size_t number = 0; number < search.young.size(); ++number) {
+    const service::OffsetAndTime& young = search.young[number];
     const Offset first = topics_.start_offset(topic->partitions[number], service::own_work);
-    const bool moves = young[number].error == service::ReadError::none && young[number].offset > first;
-    request.firsts.push_back(moves ? young[number].offset : 0);
+    const bool moves = young.error == service::ReadError::none && young.offset > first;
+    request.firsts.push_back(moves ? young.offset : 0);
   }
   submit(std::move(request));
 }
@@ -164,7 +227,7 @@ void RetentionRunner::submit(ChangeTopicRequest request) {
   const state::Topic* const topic = topics_.logs().find(request.id);
   const state::Topic* const changed = engine_.replica().tail_state().logs().find(request.id);
   if (topic == nullptr || changed == nullptr || changed->retain_ms != topic->retain_ms ||
-      changed->policy != topic->policy || !topic->policy.deletes)
+      changed->configs != topic->configs || !topic->policy.deletes)
     return;
   ++in_flight_;
   topics_.change(std::move(request), service::own_work,

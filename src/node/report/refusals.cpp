@@ -48,8 +48,7 @@ Words words_for(ErrorCode code) {
     case ErrorCode::log_exists:
       return {"the topic already exists", "use it, or choose another name"};
     case ErrorCode::log_limit:
-      return {"this exceeds a limit on topics",
-              "nothing was changed; bellwetherctl topics shows the topics and their partitions"};
+      return {"this exceeds a limit on topics", "bellwetherctl topics shows the topics and their partitions"};
     case ErrorCode::stale_epoch:
       return {"the producer has sent batches with a greater epoch", "nothing was stored"};
     case ErrorCode::leaving:

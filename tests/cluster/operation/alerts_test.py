@@ -79,6 +79,8 @@ CASES = {
     "QueueLostJobs": gauge('queue_lost_jobs_total{reader="g",log="t"}', rising(1), 9, silence("lost-messages", "g")),
     "DeadLetterTopic": problem("dead-letter-topic"),
     "QueueExpiringLocks": problem("expiring-locks"),
+    "QueueDelayTooLong": problem("delay-too-long"),
+    "HeldTopic": problem("held-topic"),
     "OldTransaction": problem("old-transaction"),
     "CompactionOverdue": gauge("compaction_overdue_passes", 1, 0, silence("compaction-overdue", "cluster")),
     "RetentionCut": gauge('log_retention_cut{log="t"}', 1, ENDS, silence("retention-cut", "t")),

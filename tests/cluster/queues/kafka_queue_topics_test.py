@@ -22,7 +22,7 @@ from small_kafka_transactions import Transactor
 MIB = 1 << 20
 NON_EMPTY_GROUP = 68
 LATEST = {"share.auto.offset.reset": "latest"}
-COMMITTED = {"share.isolation.level": "read_committed"}
+UNCOMMITTED = {"share.isolation.level": "read_uncommitted"}
 SMALL_WINDOW = {"share.partition.max.record.locks": 100}
 
 
@@ -146,7 +146,7 @@ class QueueTopics(OnOneNode):
         self.assertEqual(0, worker.acknowledge(running + early))
 
     def test_a_committed_read_waits_for_open_transactions_and_gets_only_committed_ones(self) -> None:
-        worker = self.create_queue({**COMMITTED, **SMALL_WINDOW})
+        worker = self.create_queue(SMALL_WINDOW)
         producer = Transactor(self.connect(), self.name)
         self.assertEqual(0, producer.produce(self.name, [b"aborted"] * 300))
         self.produce(b"plain")
@@ -161,7 +161,7 @@ class QueueTopics(OnOneNode):
         self.wait_for_start(304, worker)
 
     def test_an_uncommitted_read_gets_all_records_but_no_markers(self) -> None:
-        worker = self.create_queue()
+        worker = self.create_queue(UNCOMMITTED)
         producer = Transactor(self.connect(), self.name)
         self.assertEqual([0, 0, 0], [producer.produce(self.name, [b"aborted"]), producer.end(False),
                                      producer.produce(self.name, [b"open"])])
@@ -170,7 +170,7 @@ class QueueTopics(OnOneNode):
         self.wait_for_start(4, worker)
 
     def test_the_lag_excludes_done_records_and_trailing_markers(self) -> None:
-        worker = self.create_queue(COMMITTED)
+        worker = self.create_queue()
         producer = Transactor(self.connect(), self.name)
         self.assertEqual([0, 0], [producer.produce(self.name, [b"job"] * 5), producer.end(True)])
         self.assertEqual(5, self.described("lag"))

@@ -57,19 +57,24 @@ class QueueCommands(WorkTest, SharedClusterTest):
                          self.objects("queue", self.name)[0]["configs"])
         self.assertIn([self.name, "0", self.name, "1", "0", "0"], cells(self.ctl("queues")))
 
-    def test_queue_keeps_a_removed_config_away_and_only_shows_the_group_of_other_topics(self) -> None:
+    def test_queue_keeps_a_removed_config_away_and_completes_only_a_bare_group_of_other_topics(self) -> None:
         self.ctl("queue", self.name)
         self.ctl("queue", self.name, "--config", "share.retry.backoff.ms=")
         self.assertNotIn("share.retry.backoff.ms", self.objects("queue", self.name)[0]["configs"])
         other = f"{self.name}-other"
         self.ctl("group", other, "--topic", self.name, "--to", "earliest", "--create", "--share")
+        self.assertIn(f"created the topic {other}.dead", self.ctl("queue", other))
+        self.assertEqual({"share.retry.backoff.ms": "5000", "errors.deadletterqueue.copy.record.enable": "true",
+                          "errors.deadletterqueue.topic.name": f"{other}.dead"},
+                         self.objects("queue", other)[0]["configs"])
+        self.ctl("queue", other, "--config", "errors.deadletterqueue.topic.name=")
         self.assertNotRegex(self.ctl("queue", other), "created|changed|added")
         refused = self.cluster.ctl("queue", other, "--partitions", "4")
         self.assertNotEqual(0, refused.returncode)
         self.assertIn(b"reads other topics", refused.stderr)
 
     def test_queue_completes_the_group_that_work_has_created(self) -> None:
-        """The dead letters from `work` made the queue look finished, so it got no back-off."""
+        """The dead letters from `work` must not make the queue look finished."""
         self.put("job")
         worker = self.start_worker(self.leader, "echo run >>out")
         self.lines(1)
@@ -77,7 +82,8 @@ class QueueCommands(WorkTest, SharedClusterTest):
         self.assertEqual(0, worker.wait(DEADLINE_S))
         self.assertEqual({"share.auto.offset.reset": "earliest", "share.retry.backoff.ms": "5000",
                           "share.worker.max.record.locks": "1", "errors.deadletterqueue.copy.record.enable": "true",
-                          "errors.deadletterqueue.topic.name": f"{self.name}.dead"},
+                          "errors.deadletterqueue.topic.name": f"{self.name}.dead",
+                          "share.failed.records": "retry", "share.window.mode": "unfinished"},
                          self.objects("queue", self.name)[0]["configs"])
 
     def test_only_a_second_interrupt_reaches_the_running_job(self) -> None:

@@ -11,7 +11,7 @@ from kafka_queue_failures_test import SHARE_LEVEL, STEADY, FullDiskQueueTest, Le
 from queue_case import LONG_LOCKS, QueueTest, attempts_of, values_of
 from small_kafka_share import RELEASE
 
-JOBS_LEVEL = 10
+KEPT_JOBS_LEVEL = 12
 ACTIONS = ("accept", "release", "reject", "renew")
 
 
@@ -34,7 +34,7 @@ class HttpWorkers(HttpQueueTest, SharedClusterTest):
     node_flags = STEADY
 
     def test_a_follower_relays_each_verdict(self) -> None:
-        self.create_jobs(b"accepted", b"rejected", b"released", b"renewed")
+        self.create_jobs(b"accepted", b"rejected", b"released", b"renewed", configs={"share.retry.backoff.ms": 0})
         self.enable_dead_letters()
         worker, other = map(self.http_worker, self.followers)
         accepted, rejected, released, renewed = worker.take(10)
@@ -163,7 +163,7 @@ class HttpWorkersOnBadDays(HttpQueueTest, FullDiskQueueTest, BackupTest, LevelTe
         self.assertEqual(404, HttpWorker(node.address, self.name, "missing").post("take"))
         self.assertEqual(SHARE_LEVEL, self.level())
         running = self.http_worker().take()
-        self.assertEqual(JOBS_LEVEL, self.level())
+        self.assertEqual(KEPT_JOBS_LEVEL, self.level())
         self.configure({"share.worker.max.record.locks": 1})
         self.back_up()
         self.produce(b"undone")

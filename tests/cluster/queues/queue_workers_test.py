@@ -80,6 +80,7 @@ class QueueWorkers(WorkTest, SharedClusterTest):
 
     def test_a_group_of_work_keeps_its_failed_jobs_and_a_time_limit_fails_them(self) -> None:
         self.request("PUT", f"topics/{self.name}")
+        self.ctl("group", self.name, *NO_BACKOFF)
         self.request("POST", f"topics/{self.name}/records", message="job", key="ada",
                      headers=[{"name": "a", "value": "b"}])
         self.start_worker(self.leader, 'echo "$BELLWETHER_JOB_KEY $BELLWETHER_JOB_HEADERS" >>out; trap "exit 0" TERM;'

@@ -54,8 +54,6 @@ class UnappliedInput(SharedClusterTest):
         self.assertGreater(tried, 40)
         for path in ("/v1/services", "/v1/hosts", "/v1/locks", "/v1/leases"):
             self.assert_refused("GET", f"{path}?colour=red", None, '"colour"')
-        self.assert_refused("POST", f"/v1/groups/workers/orders/release?receipt={receipt}&unstarted&delay=1m", None,
-                            "delay")
         self.assertEqual(before, self.state())
 
     def test_probes_and_the_calls_of_other_servers_stay_tolerant(self) -> None:

@@ -59,9 +59,6 @@ tl::expected<JobsRequest, Refusal> with_release_parameters(JobsRequest call, std
     if (!call.delay_ms) return not_understood("delay is not a duration of at most 1h", "write delay=10m");
   }
   call.is_unstarted = has_flag(query, "unstarted");
-  if (call.is_unstarted && call.delay_ms)
-    return not_understood("an unstarted job is available at once, so it takes no delay",
-                          "send one of them, not both");
   return call;
 }
 

@@ -46,6 +46,9 @@ struct GroupEnvironment {
   std::size_t share_sessions = 0;
   std::size_t share_session_partitions = 0;
   std::size_t share_window_records = 0;
+  // A group stays loaded until its back-offs have ended. So each back-off of a partition that is not loaded has ended, or
+  // began before this real time: when the coordinator started, or last had to drop a group with back-offs (QU12).
+  std::uint64_t backoffs_began_by_ms = real_time_ms();
   // A response may start the connection's next request, so responses are deferred to the end of the step.
   std::deque<std::function<void()>> responses = {};
 

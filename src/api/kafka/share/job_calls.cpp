@@ -11,6 +11,7 @@
 #include "api/kafka/share/share_call.hpp"
 #include "base/printable.hpp"
 #include "base/random_name.hpp"
+#include "service/store_service.hpp"
 
 namespace bellwether::kafka {
 namespace {
@@ -115,6 +116,10 @@ class JobCall final : public ShareCall {
   void begin_take(Coordinator& coordinator, const state::ConsumerGroups& group_store,
                   const state::Topic& topic) {
     if (!topics_.allows_jobs()) return raise_level();
+    if (coordinator.kind_of(group_store, group_id_) == GroupKind::none && !has_tried_defaults_) {
+      const std::string edits = edits_for_http_group(group_store.configs_of(group_id_));
+      if (!edits.empty()) return store_defaults(edits);
+    }
     if (auto lookups = missing_starts(group_store, topic); !lookups.empty())
       return search(std::move(lookups));
     const auto take = [&](ShareGroup& group) {
@@ -132,6 +137,17 @@ class JobCall final : public ShareCall {
     };
     if (!coordinator.with_share_group(group_store, group_id_, Coordinator::IfAbsent::create, take))
       refuse(refusal(ErrorCode::busy, "too many groups are active", "try again soon"));
+  }
+
+  // The configs are stored before the group, so no job is ever delivered without them. While a member lacks their level,
+  // the group gets Kafka's defaults, because workers must go on during an upgrade (QU23).
+  void store_defaults(const std::string& edits) {
+    has_tried_defaults_ = true;
+    service_.store()->run(
+        command::ConfigureGroup{group_id_, edits}, service::own_work,
+        kept([this](const tl::expected<Outcome, ErrorAnswer>& outcome) {
+          start_again_if(outcome ? outcome->failures.empty() : outcome.error().code == ErrorCode::version);
+        }));
   }
 
   // Returns the searches that `by_duration` still needs. Like HTTP's `since`, they go by the time of the append.
@@ -267,7 +283,8 @@ class JobCall final : public ShareCall {
       return ReceiptRefusal::not_delivered;
     const LockOwner owner{receipt.owner};
     if (request_.is_unstarted && request_.action == JobsRequest::Action::release) {
-      group.queue().unlock(receipt.partition, receipt.offset, owner);
+      group.queue().unlock(receipt.partition, receipt.offset, owner,
+                           static_cast<std::uint32_t>(request_.delay_ms.value_or(0)));
       return std::nullopt;
     }
     ShareQueue::Remarks remarks{request_.reason, {}};
@@ -318,6 +335,7 @@ class JobCall final : public ShareCall {
   std::string receipt_scope_;
   std::map<PartitionId, Offset> starts_by_time_;
   bool is_confirmed_ = false;
+  bool has_tried_defaults_ = false;
   ShareQueue::Acquired acquired_;
   JobsAnswer answer_;
 };

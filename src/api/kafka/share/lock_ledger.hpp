@@ -57,6 +57,8 @@ class LockLedger {
     --backoffs_;
   }
 
+  bool has_backoffs() const { return backoffs_ > 0; }
+
   // Returns true if no record is locked or waits for its retry. Neither state is stored.
   bool is_empty() const { return holdings_.empty() && backoffs_ == 0; }
 

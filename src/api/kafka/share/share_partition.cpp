@@ -4,9 +4,9 @@
 
 namespace bellwether::kafka {
 
-// Back-offs are not stored, so a new leader begins them again (QU12).
+// Back-offs are not stored, so each lasts its full length again, less the time that has certainly passed (QU12).
 SharePartition::SharePartition(const ShareSettings& settings, LockLedger& ledger, Offset start,
-                               std::string_view metadata)
+                               std::string_view metadata, std::uint64_t waited_ms)
     : settings_(settings), ledger_(ledger), end_(start) {
   const auto stored = state::ShareWindow::decode(metadata);
   totals_ = stored.totals;
@@ -15,10 +15,11 @@ SharePartition::SharePartition(const ShareSettings& settings, LockLedger& ledger
       end_ += length;
       continue;
     }
+    const std::uint64_t backoff_ms = settings_.backoff_after(record.attempts);
     for (std::uint64_t count = 0; count < length; ++count) {
       Slot& slot = reach(end_);
       static_cast<state::ShareRecord&>(slot) = record;
-      back_off(slot);
+      back_off(slot, static_cast<std::uint32_t>(backoff_ms - std::min(backoff_ms, waited_ms)));
     }
   }
 }
@@ -350,18 +351,30 @@ std::optional<ReceiptRefusal> SharePartition::settle(Offset offset, AcknowledgeT
   return std::nullopt;
 }
 
-void SharePartition::unlock(Offset offset, LockOwner owner) {
-  if (Slot* slot = find(offset); slot != nullptr && slot->owner == owner) vacate(*slot);
+void SharePartition::unlock(Offset offset, LockOwner owner, std::uint32_t delay_ms) {
+  Slot* const slot = find(offset);
+  if (slot == nullptr || slot->owner != owner) return;
+  vacate(*slot);
+  back_off(*slot, delay_ms);
 }
 
 void SharePartition::end_attempt(Slot& slot, bool is_rejected, std::optional<std::uint32_t> delay_ms) {
   const auto attempts = static_cast<std::uint8_t>(slot.attempts + 1);
-  if (!is_rejected && attempts < settings_.attempts) {
-    set(slot, {State::unfinished, attempts});
-    return back_off(slot, delay_ms);
-  }
-  if (!settings_.dead_letter_topic.empty())
-    return set(slot, {is_rejected ? State::rejected : State::exhausted, attempts});
+  if (!is_rejected && attempts < settings_.attempts) return retry(slot, attempts, delay_ms);
+  const state::ShareRecord failure{is_rejected ? State::rejected : State::exhausted, attempts};
+  settings_.dead_letter_topic.empty() ? skip_failed(slot, failure, delay_ms) : set(slot, failure);
+}
+
+void SharePartition::retry(Slot& slot, std::uint8_t attempts, std::optional<std::uint32_t> delay_ms) {
+  set(slot, {State::unfinished, attempts});
+  back_off(slot, delay_ms);
+}
+
+// The record has failed, and gets no dead letter. In a group that retries, its last attempt does not count (QU23).
+void SharePartition::skip_failed(Slot& slot, state::ShareRecord failure,
+                                 std::optional<std::uint32_t> delay_ms) {
+  if (settings_.retries_failed && failure.state == State::exhausted)
+    return retry(slot, static_cast<std::uint8_t>(failure.attempts - 1), delay_ms);
   set(slot, {State::done});
   ++totals_.skipped;
   last_skipped_ = slot.offset;
@@ -426,10 +439,10 @@ bool SharePartition::awaits_letter(Offset offset) const {
 
 void SharePartition::finish_failed(std::span<const FailedRecord> records, bool has_letters) {
   for (const FailedRecord& record : records) {
-    set(slots_.at(position_of(record.offset)), {State::done});
-    if (!has_letters) last_skipped_ = record.offset;
+    Slot& slot = slots_.at(position_of(record.offset));
+    has_letters ? set(slot, {State::done}) : skip_failed(slot, record);
   }
-  (has_letters ? totals_.dead_letters : totals_.skipped) += records.size();
+  if (has_letters) totals_.dead_letters += records.size();
   drop_done();
 }
 

@@ -73,8 +73,10 @@ class SharePartition {
     std::uint64_t age_ms = 0;
   };
 
-  // The settings may change. They and the ledger must outlive every call.
-  SharePartition(const ShareSettings& settings, LockLedger& ledger, Offset start, std::string_view metadata);
+  // The settings may change. They and the ledger must outlive every call. The stored records have waited at least
+  // `waited_ms` for their retries.
+  SharePartition(const ShareSettings& settings, LockLedger& ledger, Offset start, std::string_view metadata,
+                 std::uint64_t waited_ms = 0);
 
   // Returns what one read can deliver if the partition ends at `end`. A read spans at most share_window_max offsets.
   Available available(Offset end, std::uint32_t wanted = share_window_max) const;
@@ -93,8 +95,8 @@ class SharePartition {
   // A delay replaces the back-off that a release begins.
   std::optional<ReceiptRefusal> settle(Offset offset, AcknowledgeType type, const RecordLock& lock,
                                        std::optional<std::uint32_t> delay_ms = {});
-  // Takes back the lock of a record that its worker has never seen, so no attempt ends.
-  void unlock(Offset offset, LockOwner owner);
+  // Takes back the lock of a record that its worker has not begun, so no attempt ends. The record waits for the delay.
+  void unlock(Offset offset, LockOwner owner, std::uint32_t delay_ms = 0);
   // These two functions end the attempts of locked records. The second one also begins and ends the back-offs, so each
   // step of the clock has to call it.
   void release_all(const std::set<LockOwner>& owners);
@@ -133,7 +135,7 @@ class SharePartition {
     // The record was locked as a suspect (QU7).
     bool is_suspect = false;
     bool backs_off = false;
-    // A release has set the length of this back-off, unless the value is 0.
+    // The back-off has this length instead of the group's, unless the value is 0.
     std::uint32_t delay_ms = 0;
     // The lock or the back-off has begun at this time. Only differences count, so the time may wrap around.
     std::uint32_t since = 0;
@@ -166,6 +168,8 @@ class SharePartition {
   void set(Slot& slot, state::ShareRecord record);
   void back_off(Slot& slot, std::optional<std::uint32_t> delay_ms = {});
   void end_attempt(Slot& slot, bool is_rejected, std::optional<std::uint32_t> delay_ms = {});
+  void retry(Slot& slot, std::uint8_t attempts, std::optional<std::uint32_t> delay_ms = {});
+  void skip_failed(Slot& slot, state::ShareRecord failure, std::optional<std::uint32_t> delay_ms = {});
   void drop_done();
   void check_invariants() const;
 

@@ -70,7 +70,9 @@ ShareQueue::Loaded& ShareQueue::load(PartitionId id) {
   const state::CommittedOffset* found = stored_.find(id);
   const state::CommittedOffset start = found == nullptr ? state::CommittedOffset() : *found;
   swept_.insert(id);
-  return loaded_.emplace(id, Loaded{id, SharePartition(settings_, ledger_, start.next, start.text())})
+  const std::uint64_t waited_ms = environment_.real_time_ms() - environment_.backoffs_began_by_ms;
+  return loaded_
+      .emplace(id, Loaded{id, SharePartition(settings_, ledger_, start.next, start.text(), waited_ms)})
       .first->second;
 }
 
@@ -305,9 +307,9 @@ std::optional<ReceiptRefusal> ShareQueue::settle(PartitionId id, Offset offset, 
   return refusal;
 }
 
-void ShareQueue::unlock(PartitionId id, Offset offset, LockOwner owner) {
+void ShareQueue::unlock(PartitionId id, Offset offset, LockOwner owner, std::uint32_t delay_ms) {
   Loaded& partition = load(id);
-  partition.records.unlock(offset, owner);
+  partition.records.unlock(offset, owner, delay_ms);
   make_ready(partition);
 }
 
@@ -351,6 +353,7 @@ void ShareQueue::on_stored(std::span<const StoredStart> written) {
 }
 
 void ShareQueue::fail_pending(Code code) {
+  if (ledger_.has_backoffs()) environment_.backoffs_began_by_ms = environment_.real_time_ms();
   writes_.fail_waiting(code);
   for (auto& [number, waiter] : waiters_)
     environment_.defer(std::move(waiter.on_claim), tl::unexpected(code));
@@ -454,7 +457,7 @@ void ShareQueue::log_losses() {
   }
   if (losing != nullptr) {
     host_.warn(group + " has lost " + counted(sum.lost, "unfinished") +
-               " to retention or a purge, the last in " + name_of_partition(*losing));
+               " to retention or a deletion, the last in " + name_of_partition(*losing));
   }
 }
 

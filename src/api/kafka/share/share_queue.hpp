@@ -75,7 +75,7 @@ class ShareQueue {
   Code acknowledge(PartitionId id, std::span<const AcknowledgementBatch> batches, const RecordLock& lock);
   std::optional<ReceiptRefusal> settle(PartitionId id, Offset offset, AcknowledgeType type,
                                        const RecordLock& lock, const Remarks& remarks = {});
-  void unlock(PartitionId id, Offset offset, LockOwner owner);
+  void unlock(PartitionId id, Offset offset, LockOwner owner, std::uint32_t delay_ms = 0);
   void release_all(const std::set<LockOwner>& owners);
   // This number grows with each change that has to be stored.
   std::uint64_t changes() const { return changes_; }

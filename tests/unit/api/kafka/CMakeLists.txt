@@ -6,5 +6,5 @@ bellwether_test(kafka_test
     connection_note_test.cpp lapsed_sessions_test.cpp follower_reads_test.cpp sasl_test.cpp scanned_times_test.cpp
   DEPENDS kafka)
 bellwether_test(share_test
-  SOURCES http_callers_test.cpp share_lives_test.cpp share_partition_test.cpp share_window_model_test.cpp
+  SOURCES http_callers_test.cpp share_defaults_test.cpp share_lives_test.cpp share_partition_test.cpp share_window_model_test.cpp
   DEPENDS kafka)

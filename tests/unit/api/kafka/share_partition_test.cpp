@@ -104,6 +104,47 @@ TEST_F(SharePartitionRules, ADelayReplacesOneBackOffAndAgesIgnoreRenewals) {
   EXPECT_EQ(deliver({0, 3}), "0-0#3");
 }
 
+TEST_F(SharePartitionRules, AnUnstartedRecordWaitsForItsDelayAndLosesNoAttempt) {
+  deliver({0, 1}, {by_http, 1});
+  partition.unlock(0, by_http.owner, 600);
+  partition.expire(100);
+  partition.expire(699);
+  EXPECT_EQ(deliver({0, 1}), "");
+  partition.expire(700);
+  EXPECT_EQ(deliver({0, 1}), "0-0#1");
+}
+
+TEST_F(SharePartitionRules, AGroupThatRetriesDropsOnlyRejectedRecords) {
+  settings.retries_failed = true;
+  settings.attempts = 2;
+  EXPECT_EQ(deliver({0, 2}), "0-1#1");
+  acknowledge(1, 1, reject);
+  for (const char* letters : {"", "", "missing"}) {
+    crash();
+    EXPECT_EQ(deliver({0, 2}), "0-0#2");
+    settings.dead_letter_topic = letters;
+  }
+  crash();
+  partition.finish_failed(partition.failed(), false);
+  store();
+  EXPECT_EQ(deliver({0, 2}), "0-0#2") << "the record has got no letter";
+  EXPECT_EQ(partition.totals(), (state::ShareTotals{.skipped = 1}));
+}
+
+TEST_F(SharePartitionRules, ALoadedRecordWaitsOnlyForTheRestOfItsBackOff) {
+  settings.backoff_ms = settings.backoff_ms_max = 500;
+  deliver({0, 1});
+  acknowledge(0, 0, release);
+  const std::string metadata = store();
+  EXPECT_EQ(SharePartition(settings, ledger, 0, metadata, 500).available(1).count, 1U);
+  SharePartition loaded(settings, ledger, 0, metadata, 400);
+  loaded.expire(1'000);
+  loaded.expire(1'099);
+  EXPECT_EQ(loaded.available(1).count, 0U);
+  loaded.expire(1'100);
+  EXPECT_EQ(loaded.available(1).count, 1U);
+}
+
 TEST_F(SharePartitionRules, ADeliveryCostsNoWrite) {
   deliver({0, 10});
   EXPECT_FALSE(partition.take_change());

@@ -51,6 +51,32 @@ TEST_F(QueueRules, AJobThatLaterOnesKeepPassingIsReportedAfterAllItsAttempts) {
   EXPECT_EQ(first().command, "bellwetherctl group mailers --jobs");
 }
 
+TEST_F(QueueRules, WhatHoldsATopicIsNamedAtTwiceItsRetentionAfterTheDelay) {
+  facts.vitals.topics = {{.name = "orders", .retain_ms = 1'000, .hold = {{"mailers", false, 1'999}}}};
+  EXPECT_EQ(found(), "");
+  facts.vitals.topics[0].hold->age_ms = 2'000;
+  EXPECT_EQ(found(), "held-topic orders");
+  EXPECT_EQ(first().command, "bellwetherctl group mailers --jobs");
+  configure("share.delivery.delay.ms", "1");
+  EXPECT_EQ(found(), "");
+  facts.vitals.topics[0].hold->is_for_letters = true;
+  EXPECT_EQ(found(), "held-topic orders");
+  EXPECT_EQ(first().command, "bellwetherctl redrive mailers");
+}
+
+TEST_F(QueueRules, ADelayMustBeShorterThanWhateverDeletesJobsByAge) {
+  facts.vitals.topics = {{.name = "orders", .retain_ms = 1'000, .expires_jobs = true}};
+  configure("share.delivery.delay.ms", "999");
+  EXPECT_EQ(found(), "");
+  configure("share.delivery.delay.ms", "1000");
+  EXPECT_EQ(found(), "delay-too-long mailers");
+  facts.vitals.topics[0].expires_jobs = false;
+  EXPECT_EQ(found(), "");
+  facts.retention.age_ms = 1'000;
+  EXPECT_EQ(found(), "delay-too-long mailers");
+  EXPECT_THAT(first().summary, HasSubstr("--retain-age"));
+}
+
 TEST_F(QueueRules, AJobMayTakeAsLongAsItsLock) {
   configure("share.record.lock.duration.ms", "600000");
   EXPECT_EQ(found(689s), "");

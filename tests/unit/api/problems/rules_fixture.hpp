@@ -71,6 +71,7 @@ class Rules : public testing::Test {
     Report result(query, read_silences(node.keys.store, now_ms()));
     check_members(facts, history, now, result);
     check_topics(topic_facts(), history, now, result);
+    check_job_retention(facts, topic_facts(), result);
     check_services(node.keys.store, consul::Nodes(node), history, now, result);
     return result;
   }

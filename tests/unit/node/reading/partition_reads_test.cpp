@@ -360,12 +360,17 @@ TEST_F(PartitionReadsTest, AGrantReadsOnlyThePartsOfItsLogs) {
 class RetentionRunnerTest : public PartitionReadsTest {
  protected:
   void look(std::uint64_t now_ms) {
-    if (!retention_) retention_.emplace(never_run_, topics_, *engine_);
+    if (!retention_)
+      retention_.emplace(never_run_, topics_, *engine_, [this](const state::Topic& topic, const auto& done) {
+        done(groups_ ? std::optional(state::job_holds(*groups_, topic.name, topic.partitions))
+                     : std::nullopt);
+      });
     retention_->look(now_ms);
     settle();
   }
 
   asio::io_context never_run_;
+  std::optional<state::ConsumerGroups> groups_{std::in_place};
   std::optional<RetentionRunner> retention_;
 };
 
@@ -387,6 +392,32 @@ TEST_F(RetentionRunnerTest, TheLeaderTrimsWhatIsOlderThanTheRetentionAndNothingE
   ASSERT_EQ(topics_.trims.size(), 1u);
   EXPECT_EQ(topics_.trims[0].id, orders());
   EXPECT_EQ(topics_.trims[0].firsts, (std::vector<Offset>{2, 1, 0}));
+}
+
+TEST_F(RetentionRunnerTest, AgeDeletesNoUnfinishedJobOfATopicThatKeepsThem) {
+  model_.add(SetLog{"orders", 3, 5'000, "share.keep.unfinished=true\n"});
+  model_.time_ms = 10'000;
+  model_.add_groups({{.part = 1, .count = 5}, {.part = 2, .count = 5}, {.part = 3, .count = 5}});
+  start();
+  const auto commit = [this](const char* group, std::uint32_t partition, Offset offset, bool is_share) {
+    ASSERT_FALSE(groups_->run(
+        command::CommitOffsets{group, {{PartitionId{partition}, offset}}, true, {.is_share = is_share}}));
+  };
+  commit("mailers", 1, 2, true);
+  commit("mailers", 2, 5, true);
+  commit("billing", 2, 1, false);
+  look(20'000);
+  ASSERT_EQ(topics_.trims.size(), 1u);
+  EXPECT_EQ(topics_.trims[0].firsts, (std::vector<Offset>{2, 5, 0}))
+      << "all jobs of the third partition wait";
+  const auto hold = retention_->hold_of(*topics_.logs().find("orders"));
+  ASSERT_TRUE(hold);
+  EXPECT_EQ(hold->group, "mailers");
+  EXPECT_EQ(hold->age_ms, 10'000u);
+
+  groups_.reset();
+  look(30'000);
+  EXPECT_EQ(topics_.trims.size(), 1u) << "nothing is deleted while the groups are unknown";
 }
 
 TEST_F(RetentionRunnerTest, WhatOnlyThisMemberHasDroppedIsNotTrimmedForAll) {
