@@ -188,6 +188,8 @@ struct Options {
   std::uint32_t parallel = 1;                           // work
   std::optional<std::chrono::milliseconds> time_limit;  // work
 
+  std::string redrive_to;  // empty: each job's own topic
+
   ServiceOptions service;  // register, deregister
   bool removes_host = false;
 

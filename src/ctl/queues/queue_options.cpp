@@ -69,6 +69,12 @@ settings::Command define_redrive(Options& options) {
   redrive.flags.push_back({.names = "--dry-run",
                            .help = "count the jobs, but change nothing",
                            .reader = settings::into_switch(options.log.dry_run)});
+  redrive.flags.push_back({.names = "--to",
+                           .value = "TOPIC",
+                           .help = "append the jobs to this topic instead of their own",
+                           .reader = settings::into_text(options.redrive_to),
+                           .is_never_empty = true});
+  redrive.flags.push_back(yes_flag(options, "append the jobs even if other groups get them, too"));
   return redrive;
 }
 

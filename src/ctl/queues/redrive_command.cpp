@@ -1,11 +1,14 @@
 // bellwetherctl redrive: appends the jobs of a group's dead letters to their partitions again (docs/queue-reference.md).
 // It commits after the appends, so a crash may duplicate jobs, and never loses one.
 #include <algorithm>
+#include <functional>
 #include <map>
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <string>
+#include <vector>
 
+#include "base/join.hpp"
 #include "base/parse_integer.hpp"
 #include "base/printable.hpp"
 #include "base/random_name.hpp"
@@ -21,6 +24,8 @@
 #include "ctl/topics/topic_file.hpp"
 #include "ctl/topics/topic_writer.hpp"
 #include "protocol/group_configs.hpp"
+#include "protocol/topic_name.hpp"
+#include "records/key_hash.hpp"
 
 namespace bellwether::ctl {
 namespace {
@@ -58,6 +63,18 @@ Result<LogMessages> read_page(const Options& options, const std::string& topic, 
   return complete(io, tail.run(options.timeout)).map([&page](Offset /*next*/) { return page; });
 }
 
+// Returns the names of the listed groups besides `own` that have offsets or assignments in the topic.
+std::string other_readers(const Json& listing, const std::string& own, const std::string& topic) {
+  constexpr std::size_t named_max = 5;
+  std::string names;
+  std::size_t count = 0;
+  for (const Json& group : listing.at("groups")) {
+    if (group.at("name") != own && topic_in(group, topic).is_object() && ++count <= named_max)
+      add_to_list(names, cell(group, "name"));
+  }
+  return count > named_max ? names + " and " + std::to_string(count - named_max) + " more" : names;
+}
+
 class Redrive {
  public:
   Redrive(const Options& options, Json group, std::string letters)
@@ -68,45 +85,132 @@ class Redrive {
         commits_path_(client::path_of_group(name_ + std::string(redrive_group_suffix))),
         claim_(options, commits_path_ + "/" + letters_) {}
 
-  Result<void> run() {
+  // Finds the letters to pass, and changes nothing.
+  Result<void> prepare() {
     // The offsets are read after the claim, so they include all that an earlier run has done.
     if (auto claimed = options_.log.dry_run ? Result<void>() : claim_.take(); !claimed) return claimed;
     const auto topic = ask_about_topic(options_, letters_);
     if (!topic) return tl::unexpected(topic.error());
     letters_id_ = topic->id;
-    const auto committed = committed_offsets();
-    if (!committed) return tl::unexpected(committed.error());
+    const auto progress = ask_for_progress();
+    if (!progress) return tl::unexpected(progress.error());
     // The ends are taken now, so a job that fails again at once is left to the next run.
-    const Json partitions = Json::parse(topic->json).at("offsets");
-    for (std::uint32_t partition = 0; partition < partitions.size(); ++partition) {
-      const Offset from = std::max(partitions[partition].at("first").get<Offset>(),
-                                   committed->contains(partition) ? committed->at(partition) : 0);
-      if (auto done = redrive(partition, from, partitions[partition].at("next")); !done) return done;
+    const Json facts = Json::parse(topic->json);
+    for (const Json& row : facts.at("offsets"))
+      ranges_.push_back({row.at("partition"), row.at("first"), row.at("next")});
+    for (const Json& row : progress->at("offsets")) {
+      if (const auto partition = row.at("partition").get<std::size_t>(); partition < ranges_.size())
+        ranges_[partition].committed = row.at("offset").get<Offset>();
+    }
+    return check_chosen_topic().and_then([this] { return find_other_readers(); });
+  }
+
+  Result<void> run() {
+    for (const Range& range : ranges_) {
+      if (auto done = redrive(range); !done) return done;
     }
     return {};
   }
 
+  // Returns why the jobs may reach another group, or an empty text.
+  const std::string& doubt() const { return doubt_; }
   std::uint64_t jobs() const { return jobs_; }
   std::uint64_t gone() const { return gone_; }
 
  private:
+  // This is a partition of the dead-letter topic.
+  struct Range {
+    std::uint32_t partition = 0;
+    Offset first = 0;
+    Offset end = 0;
+    std::optional<Offset> committed = {};
+
+    Offset unpassed() const { return std::max(first, committed.value_or(0)); }
+  };
+
   struct Target {
     // The list has the bounds of each partition, and is empty if the group does not have the topic any more.
     Json partitions = Json::array();
     std::unique_ptr<TopicWriter> writer = {};
   };
 
-  Result<std::map<std::uint32_t, Offset>> committed_offsets() const {
-    std::map<std::uint32_t, Offset> offsets;
+  // Returns the entry for the dead-letter topic in the group under which the runs commit.
+  Result<Json> ask_for_progress() const {
+    const Json none = {{"offsets", Json::array()}};
     const auto response =
         ask_http(options_.members, options_.timeout, {.target = commits_path_}, terms_about_logs());
-    if (response && response->status == 404) return offsets;
+    if (response && response->status == 404) return Result<Json>(tl::in_place, none);
     return response.and_then(json_about_logs).map([&](const std::string& json) {
-      if (const Json topic = topic_in(Json::parse(json), letters_); topic.is_object()) {
-        for (const Json& row : topic.at("offsets")) offsets[row.at("partition")] = row.at("offset");
-      }
-      return offsets;
+      const Json topic = topic_in(Json::parse(json), letters_);
+      return topic.is_object() ? topic : none;
     });
+  }
+
+  bool is_own(const TopicMessage& letter) const { return error_header(letter, "group") == name_; }
+
+  // Visits the group's letters from `next` to the end of the range, for as long as `wants_more` returns true.
+  Result<void> scan(const Range& range, Offset next, const std::function<bool()>& wants_more,
+                    const std::function<void(const TopicMessage&)>& visit) {
+    while (next < range.end && wants_more()) {
+      const auto page = claim_.keep().and_then(
+          [&] { return read_page(options_, letters_, range.partition, next, range.end - next); });
+      if (!page) return tl::unexpected(page.error());
+      if (page->runs.empty()) break;
+      for_each_log_message(*page, [&](const Stamp& stamp, const TopicMessage& letter) {
+        next = stamp.offset + 1;
+        if (stamp.offset < range.end && is_own(letter) && wants_more()) visit(letter);
+      });
+    }
+    return {};
+  }
+
+  // A mistyped name must not create a topic, in which no worker would find the jobs.
+  Result<void> check_chosen_topic() {
+    const std::string& topic = options_.redrive_to;
+    if (topic.empty()) return {};
+    if (!is_log_name(topic)) return failure(std::errc::invalid_argument, std::string(log_name_rule));
+    if (topic == letters_)
+      return failure(std::errc::invalid_argument, topic + " is the dead-letter topic; give --to another one");
+    return target_of(topic).map([](Target* /*target*/) {});
+  }
+
+  // Returns the reason for doubt about each topic that may get jobs. A token that may append to a topic sees all
+  // groups of that topic, whatever else they read (LG8).
+  std::map<std::string, std::string> doubts_by_topic() const {
+    std::vector<std::string> topics;
+    for (const Json& each : group_.at("topics")) topics.push_back(each.at("topic"));
+    if (!options_.redrive_to.empty()) topics = {options_.redrive_to};
+    const auto listing = ask_for_json(options_, {.target = "/v1/groups"});
+    std::map<std::string, std::string> doubts;
+    for (const std::string& topic : topics) {
+      if (!listing) {
+        doubts[topic] = "it is unknown whether other groups read " + topic + ": " + listing.error().what;
+      } else if (const std::string names = other_readers(*listing, name_, topic); !names.empty()) {
+        doubts[topic] = "other groups read " + topic + ", and get these jobs too: ";
+        doubts[topic] += names;
+      }
+    }
+    return doubts;
+  }
+
+  // Only the topics of this run's letters count, so a run without letters has no doubt.
+  Result<void> find_other_readers() {
+    auto doubts = doubts_by_topic();
+    std::uint64_t left = options_.limit.value_or(UINT64_MAX);
+    const auto wants_more = [&] { return left > 0 && !doubts.empty(); };
+    const auto visit = [&](const TopicMessage& letter) {
+      --left;
+      if (const auto found = doubts.extract(destination_of(letter)))
+        add_to_list(doubt_, found.mapped(), "; ");
+    };
+    for (const Range& range : ranges_) {
+      if (auto scanned = scan(range, range.unpassed(), wants_more, visit); !scanned) return scanned;
+    }
+    return {};
+  }
+
+  std::string destination_of(const TopicMessage& letter) const {
+    return options_.redrive_to.empty() ? std::string(error_header(letter, "topic")) : options_.redrive_to;
   }
 
   Result<void> commit(std::uint32_t partition, Offset next) const {
@@ -120,7 +224,10 @@ class Redrive {
 
   bool is_at_limit() const { return options_.limit && jobs_ + gone_ >= *options_.limit; }
 
-  Result<void> redrive(std::uint32_t partition, Offset next, Offset end) {
+  Result<void> redrive(const Range& range) {
+    const std::uint32_t partition = range.partition;
+    const Offset end = range.end;
+    Offset next = range.unpassed();
     if (next >= end || is_at_limit()) return {};
     // A commit that is refused has to show before any job is appended, or each run would duplicate the jobs.
     Result<void> outcome = commit(partition, next);
@@ -131,8 +238,7 @@ class Redrive {
       for_each_log_message(*page, [&](const Stamp& stamp, const TopicMessage& letter) {
         if (!outcome || is_at_limit()) return;
         outcome = claim_.keep();
-        if (outcome && stamp.offset < end && error_header(letter, "group") == name_)
-          outcome = take(stamp, letter);
+        if (outcome && stamp.offset < end && is_own(letter)) outcome = take(stamp, letter);
         if (outcome) next = std::min(stamp.offset + 1, end);
       });
       const Result<void> saved = flush().and_then([&] { return commit(partition, next); });
@@ -149,31 +255,18 @@ class Redrive {
     return {};
   }
 
-  // Anybody who may append to the dead-letter topic can write such headers, so only the group's own topics get jobs.
+  // Anybody who may append to the dead-letter topic can write such headers, so a letter can only name one of the
+  // group's own topics.
   Result<Target*> target_of(const std::string& topic) {
     if (const auto known = targets_.find(topic); known != targets_.end()) return &known->second;
-    if (topic_in(group_, topic).is_null()) return &targets_[topic];
+    if (topic != options_.redrive_to && topic_in(group_, topic).is_null()) return &targets_[topic];
     return ask_about_topic(options_, topic).map([&](const TopicFacts& facts) {
-      warn_of_other_groups(topic);
       Target& target = targets_[topic];
       target.partitions = Json::parse(facts.json).at("offsets");
       if (!options_.log.dry_run)
         target.writer = std::make_unique<TopicWriter>(options_, topic, facts.partitions);
       return &target;
     });
-  }
-
-  void warn_of_other_groups(const std::string& topic) const {
-    constexpr std::size_t named_max = 5;
-    const auto all = ask_for_json(options_, {.target = "/v1/groups"});
-    std::string names;
-    std::size_t count = 0;
-    for (const Json& group : all ? all->at("groups") : Json::array()) {
-      if (group.at("name") != name_ && topic_in(group, topic).is_object() && ++count <= named_max)
-        names += (names.empty() ? "" : ", ") + cell(group, "name");
-    }
-    if (count > named_max) names += " and " + std::to_string(count - named_max) + " more";
-    if (count > 0) warn("other groups read " + topic + ", and get these jobs again too: " + names);
   }
 
   Result<void> take(const Stamp& stamp, const TopicMessage& letter) {
@@ -188,9 +281,12 @@ class Redrive {
            printable(error_header(letter, "partition")) + " of " + printable(topic) + " is left out: " + why);
       return Result<void>();
     };
-    if (!partition || !offset || *partition >= (*target)->partitions.size())
-      return skip("the group does not have that partition");
-    if (letter.key || letter.value) return append(**target, *partition, letter);
+    constexpr const char* is_foreign = "the group does not have that partition";
+    if (!partition || !offset) return skip(is_foreign);
+    const bool has_source = *partition < (*target)->partitions.size();
+    if ((letter.key || letter.value) && (has_source || !options_.redrive_to.empty()))
+      return append(topic, *partition, letter);
+    if (!has_source) return skip(is_foreign);
 
     constexpr const char* is_deleted = "its dead letter has no copy, and the original was deleted";
     const Json& bounds = (*target)->partitions[*partition];
@@ -203,12 +299,17 @@ class Redrive {
       if (found.offset != *offset || found.time_ms > stamp.time_ms) return;
       outcome = page->runs.front().is_detailed && is_placeholder(original)
                     ? skip("it is too large or unreadable")
-                    : append(**target, *partition, original);
+                    : append(topic, *partition, original);
     });
     return outcome ? *outcome : skip(is_deleted);
   }
 
-  Result<void> append(const Target& target, std::uint32_t partition, const TopicMessage& job) {
+  // In another topic, a job with a key goes to the partition to which producers send that key.
+  Result<void> append(const std::string& source, std::uint32_t partition, const TopicMessage& job) {
+    const std::string& topic = options_.redrive_to.empty() ? source : options_.redrive_to;
+    const Target& target = targets_.at(topic);
+    if (topic != source && job.key) partition = records::hash_of_key(*job.key);
+    partition %= static_cast<std::uint32_t>(target.partitions.size());
     records::Message message{job.key, job.value, {}, static_cast<std::int64_t>(wall_clock_ms())};
     for (const auto& [name, value] : job.headers) {
       if (!name.starts_with(letter_header_prefix)) message.headers.push_back({name, value});
@@ -223,6 +324,8 @@ class Redrive {
   const std::string commits_path_;
   RedriveClaim claim_;
   TopicId letters_id_ = no_log_id;
+  std::vector<Range> ranges_;
+  std::string doubt_;
   std::map<std::string, Target> targets_;
   std::uint64_t jobs_ = 0;
   std::uint64_t gone_ = 0;
@@ -245,6 +348,18 @@ int run_redrive(const Options& options) {
       configured->value("configs", Json::object()).value(std::string(dead_letter_topic_config), "");
   if (letters.empty()) return not_done("the group " + name + " has no dead-letter topic");
   std::optional<Redrive> redrive(std::in_place, options, *group, letters);
+  if (const auto prepared = redrive->prepare(); !prepared)
+    return not_done("nothing was changed: " + prepared.error().what);
+  const std::string doubt = redrive->doubt();
+  const bool refuses = !doubt.empty() && !options.yes;
+  if (refuses) {
+    warn((options.log.dry_run ? "a real run would be refused, because " : "nothing was changed, because ") +
+         doubt + ". Name a topic that only " + name +
+         " reads with --to TOPIC, or add --yes to append the jobs anyway");
+    if (!options.log.dry_run) return 1;
+  } else if (!doubt.empty()) {
+    warn(doubt);
+  }
   const Result<void> done = redrive->run();
   const std::uint64_t jobs = redrive->jobs();
   const std::uint64_t gone = redrive->gone();
@@ -256,7 +371,7 @@ int run_redrive(const Options& options) {
   const std::string words = (options.log.dry_run ? "would redrive " : "redrove ") + std::to_string(jobs) +
                             (jobs == 1 ? " job" : " jobs") + " of " + name +
                             (gone > 0 ? "; left out: " + std::to_string(gone) : "");
-  return std::max(print((options.json ? summary.dump() : words) + "\n"), gone > 0 ? 1 : 0);
+  return std::max(print((options.json ? summary.dump() : words) + "\n"), refuses || gone > 0 ? 1 : 0);
 }
 
 }  // namespace bellwether::ctl

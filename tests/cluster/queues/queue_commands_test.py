@@ -159,6 +159,45 @@ class QueueCommands(WorkTest, SharedClusterTest):
         self.assertIn(b"the job at offset 0", done.stderr)
         self.assertEqual(["kept"], [job["message"] for job in worker.take(5)])
 
+    def reject(self, topic: str, *values: str, group: str = "") -> None:
+        """Appends jobs with their values as keys, and waits for their dead letters."""
+        group = group or self.name
+        letters = len(self.ctl("tail", "--topic", f"{self.name}.dead").split()) + len(values)
+        worker = HttpWorker(self.leader.address, group, topic)
+        for value in values:
+            self.ctl("append", "--topic", topic, "--key", value, value)
+            self.assertEqual(200, worker.settle("reject", worker.take()))
+        until(lambda: len(self.ctl("tail", "--topic", f"{self.name}.dead").split()) == letters, "the letters exist")
+
+    def failed_redrive(self, *flags: str) -> str:
+        done = self.cluster.ctl("redrive", self.name, *flags)
+        self.assertEqual(1, done.returncode, done)
+        return done.stderr.decode()
+
+    def test_redrive_appends_nothing_if_another_group_would_get_one_of_the_jobs(self) -> None:
+        shared, retries = f"{self.name}-shared", f"{self.name}-retries"
+        self.ctl("queue", self.name)
+        self.ctl("append", "--topic", shared, "read")
+        self.ctl("tail", "--topic", shared, "--group", f"{self.name}-billing")
+        self.request("PUT", f"groups/{self.name}/{shared}", offset="latest", type="share")
+        self.assertIn("redrove 0 jobs", self.ctl("redrive", self.name))
+        self.reject(self.name, "own")
+        self.reject(shared, "a", "b", "c")
+        for flags in ([], ["--dry-run"], ["--limit", "2"], ["--to", shared]):
+            self.assertIn(f"{self.name}-billing", self.failed_redrive(*flags))
+        for topic in (retries, f"{self.name}.dead"):
+            self.assertIn("nothing was changed", self.failed_redrive("--to", topic, "--yes"))
+        self.ctl("redrive", self.name, "--limit", "1")
+        self.cluster.ctl("redrive", self.name, "--limit", "1", "--yes").check_returncode()
+        self.ctl("topic", retries, "--partitions", "5")
+        self.ctl("redrive", self.name, "--to", retries)
+        self.assertEqual([["own", "own"], ["read", "a", "b", "c", "a"]],
+                         [self.ctl("tail", "--topic", topic).split() for topic in (self.name, shared)])
+        for key in "bc":
+            self.ctl("append", "--topic", retries, "--key", key, key)
+        places = [(job["key"], job["partition"]) for job in self.objects("tail", "--topic", retries)]
+        self.assertEqual((4, 2), (len(places), len(set(places))))
+
 
 class SecuredWork(WorkTest):
     def test_a_token_that_may_read_the_topic_is_enough_at_a_follower(self) -> None:
@@ -177,3 +216,20 @@ class SecuredWork(WorkTest):
         self.start_worker(follower, 'echo "$(cat)" >>out', "--token", access.token_file("mailer", f"read={self.name}"))
         self.assertEqual(["job"], self.lines(1))
         self.wait_for_jobs(waiting=0, running=0)
+
+    def test_a_teams_token_redrives_until_a_group_of_another_team_reads_the_topic(self) -> None:
+        access = Access(self.addCleanup).use(self.addCleanup)
+        node = self.cluster.add_node()
+        self.ctl("queue", self.name)
+        self.put("job")
+        self.ctl("append", "--topic", "other", "message")
+        self.ctl("tail", "--topic", "other", "--group", "billing")
+        token = access.token_file("team", f"read={self.name}", f"append={self.name}")
+        self.start_worker(node, "exit 65", "--token", token)
+        command = [self.cluster.program("bellwetherctl"), "redrive", self.name, "--clusterip", node.address,
+                   "--token", token]
+        self.wait_for_jobs(dead_letters=1)
+        subprocess.run(command, capture_output=True, env={}, check=True)
+        self.wait_for_jobs(dead_letters=2)
+        self.ctl("tail", "--topic", self.name, "--group", "billing")
+        self.assertIn(b"too: billing", subprocess.run(command, capture_output=True, env={}, check=False).stderr)
