@@ -189,6 +189,7 @@ struct Options {
   std::optional<std::chrono::milliseconds> time_limit;  // work
 
   std::string redrive_to;  // empty: each job's own topic
+  bool discards_letters = false;
 
   ServiceOptions service;  // register, deregister
   bool removes_host = false;

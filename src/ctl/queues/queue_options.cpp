@@ -74,7 +74,12 @@ settings::Command define_redrive(Options& options) {
                            .help = "append the jobs to this topic instead of their own",
                            .reader = settings::into_text(options.redrive_to),
                            .is_never_empty = true});
-  redrive.flags.push_back(yes_flag(options, "append the jobs even if other groups get them, too"));
+  redrive.flags.push_back({.names = "--discard",
+                           .help = "pass the dead letters without running them, so that they can expire",
+                           .reader = settings::into_switch(options.discards_letters),
+                           .excludes = {"--to"}});
+  redrive.flags.push_back(
+      yes_flag(options, "do not ask; append the jobs even if other groups get them, too"));
   return redrive;
 }
 

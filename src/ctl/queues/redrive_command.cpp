@@ -17,6 +17,7 @@
 #include "client/tail.hpp"
 #include "ctl/commands.hpp"
 #include "ctl/complete.hpp"
+#include "ctl/confirmation.hpp"
 #include "ctl/progress_line.hpp"
 #include "ctl/queues/redrive_claim.hpp"
 #include "ctl/topics/queue_view.hpp"
@@ -102,6 +103,7 @@ class Redrive {
       if (const auto partition = row.at("partition").get<std::size_t>(); partition < ranges_.size())
         ranges_[partition].committed = row.at("offset").get<Offset>();
     }
+    if (options_.discards_letters) return {};
     return check_chosen_topic().and_then([this] { return find_other_readers(); });
   }
 
@@ -224,26 +226,27 @@ class Redrive {
 
   bool is_at_limit() const { return options_.limit && jobs_ + gone_ >= *options_.limit; }
 
+  // The committed offset holds back the topic's retention, so it passes the letters of other groups even at the limit.
   Result<void> redrive(const Range& range) {
-    const std::uint32_t partition = range.partition;
-    const Offset end = range.end;
     Offset next = range.unpassed();
-    if (next >= end || is_at_limit()) return {};
+    Offset end = range.end;
+    if (next >= end) return {};
     // A commit that is refused has to show before any job is appended, or each run would duplicate the jobs.
-    Result<void> outcome = commit(partition, next);
-    for (const Offset first = next; outcome && next < end && !is_at_limit();) {
-      const auto page = read_page(options_, letters_, partition, next, end - next);
+    Result<void> outcome = commit(range.partition, next);
+    for (const Offset first = next; outcome && next < end;) {
+      const auto page = read_page(options_, letters_, range.partition, next, end - next);
       if (!page) return tl::unexpected(page.error());
       if (page->runs.empty()) next = end;
       for_each_log_message(*page, [&](const Stamp& stamp, const TopicMessage& letter) {
-        if (!outcome || is_at_limit()) return;
+        if (!outcome) return;
+        if (is_own(letter) && is_at_limit()) end = std::min(end, stamp.offset);
         outcome = claim_.keep();
         if (outcome && stamp.offset < end && is_own(letter)) outcome = take(stamp, letter);
         if (outcome) next = std::min(stamp.offset + 1, end);
       });
-      const Result<void> saved = flush().and_then([&] { return commit(partition, next); });
+      const Result<void> saved = flush().and_then([&] { return commit(range.partition, next); });
       if (outcome) outcome = saved;
-      progress_.show_messages(next - first, end - first);
+      progress_.show_messages(next - first, range.end - first);
     }
     return outcome;
   }
@@ -270,6 +273,10 @@ class Redrive {
   }
 
   Result<void> take(const Stamp& stamp, const TopicMessage& letter) {
+    if (options_.discards_letters) {
+      ++jobs_;
+      return {};
+    }
     const std::string topic(error_header(letter, "topic"));
     const auto partition = parse_integer<std::uint32_t>(error_header(letter, "partition"));
     const auto offset = parse_integer<Offset>(error_header(letter, "offset"));
@@ -332,6 +339,20 @@ class Redrive {
   ProgressLine progress_{"reading dead letters"};
 };
 
+std::string summary_of(const Options& options, std::uint64_t jobs, std::uint64_t gone) {
+  const bool discards = options.discards_letters;
+  const bool is_dry = options.log.dry_run;
+  if (options.json) {
+    Json summary = {{"redriven", discards ? 0 : jobs}, {"left_out", gone}, {"dry_run", is_dry}};
+    if (discards) summary["discarded"] = jobs;
+    return summary.dump();
+  }
+  const char* const redrove = is_dry ? "would redrive " : "redrove ";
+  const char* const discarded = is_dry ? "would discard " : "discarded ";
+  return (discards ? discarded : redrove) + std::to_string(jobs) + (jobs == 1 ? " job" : " jobs") + " of " +
+         printable(options.log.reader) + (gone > 0 ? "; left out: " + std::to_string(gone) : "");
+}
+
 }  // namespace
 
 int run_redrive(const Options& options) {
@@ -347,6 +368,9 @@ int run_redrive(const Options& options) {
   const std::string letters =
       configured->value("configs", Json::object()).value(std::string(dead_letter_topic_config), "");
   if (letters.empty()) return not_done("the group " + name + " has no dead-letter topic");
+  if (options.discards_letters && !options.log.dry_run &&
+      !is_meant(options, "Discard dead letters of " + name + " without running them?"))
+    return 1;
   std::optional<Redrive> redrive(std::in_place, options, *group, letters);
   if (const auto prepared = redrive->prepare(); !prepared)
     return not_done("nothing was changed: " + prepared.error().what);
@@ -367,11 +391,7 @@ int run_redrive(const Options& options) {
   redrive.reset();
   if (!done)
     return not_done("the redrive is incomplete, and another run goes on with it: " + done.error().what);
-  const Json summary = {{"redriven", jobs}, {"left_out", gone}, {"dry_run", options.log.dry_run}};
-  const std::string words = (options.log.dry_run ? "would redrive " : "redrove ") + std::to_string(jobs) +
-                            (jobs == 1 ? " job" : " jobs") + " of " + name +
-                            (gone > 0 ? "; left out: " + std::to_string(gone) : "");
-  return std::max(print((options.json ? summary.dump() : words) + "\n"), refuses || gone > 0 ? 1 : 0);
+  return std::max(print(summary_of(options, jobs, gone) + "\n"), refuses || gone > 0 ? 1 : 0);
 }
 
 }  // namespace bellwether::ctl

@@ -55,7 +55,7 @@ class QueueCommands(WorkTest, SharedClusterTest):
                           "share.worker.max.record.locks": "1", "errors.deadletterqueue.copy.record.enable": "true",
                           "errors.deadletterqueue.topic.name": f"{self.name}.dead", "share.window.mode": "unfinished"},
                          self.objects("queue", self.name)[0]["configs"])
-        self.assertIn([self.name, "0", self.name, "1", "0", "0"], cells(self.ctl("queues")))
+        self.assertIn([self.name, "0", self.name, "1", "0", "0"], [row[:6] for row in cells(self.ctl("queues"))])
 
     def test_queue_keeps_a_removed_config_away_and_completes_only_a_bare_group_of_other_topics(self) -> None:
         self.ctl("queue", self.name)
@@ -197,6 +197,24 @@ class QueueCommands(WorkTest, SharedClusterTest):
             self.ctl("append", "--topic", retries, "--key", key, key)
         places = [(job["key"], job["partition"]) for job in self.objects("tail", "--topic", retries)]
         self.assertEqual((4, 2), (len(places), len(set(places))))
+
+    def add_neighbor(self) -> str:
+        """Returns the name of a second queue with the same dead-letter topic."""
+        name = f"{self.name}-neighbor"
+        self.ctl("queue", name, "--config", f"errors.deadletterqueue.topic.name={self.name}.dead")
+        return name
+
+    def test_discard_runs_nothing_and_passes_the_letters_of_other_groups(self) -> None:
+        self.ctl("queue", self.name)
+        neighbor = self.add_neighbor()
+        self.reject(self.name, "a", "b")
+        self.reject(neighbor, "c", group=neighbor)
+        self.ctl("tail", "--topic", self.name, "--group", f"{self.name}-billing")
+        self.assertEqual([2, 1, 1], [self.objects("redrive", self.name, "--discard", *flags)[0]["discarded"]
+                                     for flags in (["--dry-run"], ["--limit", "1"], ["--limit", "1"])])
+        self.assertEqual(0, self.objects("group", f"{self.name}.redrive")[0]["lag"])
+        self.assertEqual(["a", "b"], self.ctl("tail", "--topic", self.name).split())
+        self.assertIn("redrove 1 job", self.ctl("redrive", neighbor))
 
 
 class SecuredWork(WorkTest):
