@@ -1,6 +1,7 @@
 // bellwetherctl redrive: appends the jobs of a group's dead letters to their partitions again (docs/queue-reference.md).
 // It commits after the appends, so a crash may duplicate jobs, and never loses one.
 #include <algorithm>
+#include <cstdlib>
 #include <functional>
 #include <map>
 #include <nlohmann/json.hpp>
@@ -76,6 +77,16 @@ std::string other_readers(const Json& listing, const std::string& own, const std
   return count > named_max ? names + " and " + std::to_string(count - named_max) + " more" : names;
 }
 
+struct Counts {
+  std::uint64_t jobs = 0;
+  // The jobs of these letters are left out.
+  std::uint64_t gone = 0;
+  // These letters were deleted before a run had passed them.
+  std::uint64_t lost = 0;
+  // The deleted letters include those of other groups, so `lost` is an upper bound.
+  bool is_lost_a_bound = false;
+};
+
 class Redrive {
  public:
   Redrive(const Options& options, Json group, std::string letters)
@@ -103,6 +114,9 @@ class Redrive {
       if (const auto partition = row.at("partition").get<std::size_t>(); partition < ranges_.size())
         ranges_[partition].committed = row.at("offset").get<Offset>();
     }
+    const auto deleted = deleted_unpassed(facts, *progress);
+    if (!deleted) return tl::unexpected(deleted.error());
+    if (auto counted = count_lost(*deleted); !counted) return counted;
     if (options_.discards_letters) return {};
     return check_chosen_topic().and_then([this] { return find_other_readers(); });
   }
@@ -116,8 +130,7 @@ class Redrive {
 
   // Returns why the jobs may reach another group, or an empty text.
   const std::string& doubt() const { return doubt_; }
-  std::uint64_t jobs() const { return jobs_; }
-  std::uint64_t gone() const { return gone_; }
+  const Counts& counts() const { return counts_; }
 
  private:
   // This is a partition of the dead-letter topic.
@@ -163,6 +176,56 @@ class Redrive {
         if (stamp.offset < range.end && is_own(letter) && wants_more()) visit(letter);
       });
     }
+    return {};
+  }
+
+  // Returns how many messages lie between the committed offset and the given one, which is negative before it.
+  Result<std::int64_t> distance_to(std::uint32_t partition, Offset offset) const {
+    const Json body = {{"partition", partition}, {"offset", offset}, {"back", true}, {"dry_run", true}};
+    return ask_for_json(options_, {"PUT", commits_path_ + "/" + letters_, body.dump()})
+        .map([&](const Json& move) {
+          const Json& row = move.at("offsets").at(0);
+          const auto offsets =
+              static_cast<std::int64_t>(offset - number_at(row, "previous").value_or(offset));
+          const std::int64_t messages = row.value("messages", std::abs(offsets));
+          return offsets < 0 ? -messages : messages;
+        });
+  }
+
+  // Returns how many messages were deleted before a run had passed them. Offsets that a restore has skipped are none.
+  Result<std::uint64_t> deleted_unpassed(const Json& topic, const Json& progress) const {
+    // The member counts only in the partitions that have a committed offset.
+    const std::uint64_t counted = number_at(progress, "lost").value_or(0);
+    std::uint64_t offsets = 0;
+    for (const Range& range : ranges_) offsets += range.committed ? 0 : range.first;
+    if (offsets == 0 || !topic.contains("appended")) return counted + offsets;
+    // The topic has gaps, so the other partitions' share is what remains of all its deleted messages.
+    auto rest = topic.at("appended").get<std::int64_t>() - topic.at("messages").get<std::int64_t>();
+    for (const Range& range : ranges_) {
+      if (!range.committed || range.first == 0) continue;
+      const auto to_zero = distance_to(range.partition, 0);
+      const auto to_first = to_zero ? distance_to(range.partition, range.first) : to_zero;
+      if (!to_first) return tl::unexpected(to_first.error());
+      rest -= *to_first - *to_zero;
+    }
+    return counted + static_cast<std::uint64_t>(std::max<std::int64_t>(rest, 0));
+  }
+
+  // Deleted letters no longer name their group, and the topic may be shared, or older than the group. So no more count
+  // than the group has written and the topic lacks.
+  Result<void> count_lost(std::uint64_t deleted) {
+    if (deleted == 0) return {};
+    // The total is read after the ends, so that it includes the letters before them.
+    const auto group = ask_for_json(options_, {.target = client::path_of_group(name_)});
+    if (!group) return tl::unexpected(group.error());
+    std::uint64_t missing = group->value("jobs", Json::object()).value("dead_letters", std::uint64_t{0});
+    const auto wants_more = [&missing] { return missing > 0; };
+    const auto visit = [&missing](const TopicMessage& /*letter*/) { --missing; };
+    for (const Range& range : ranges_) {
+      if (auto scanned = scan(range, range.first, wants_more, visit); !scanned) return scanned;
+    }
+    counts_.lost = std::min(deleted, missing);
+    counts_.is_lost_a_bound = missing < deleted;
     return {};
   }
 
@@ -224,13 +287,14 @@ class Redrive {
         .map([](const std::string& /*json*/) {});
   }
 
-  bool is_at_limit() const { return options_.limit && jobs_ + gone_ >= *options_.limit; }
+  bool is_at_limit() const { return options_.limit && counts_.jobs + counts_.gone >= *options_.limit; }
 
   // The committed offset holds back the topic's retention, so it passes the letters of other groups even at the limit.
   Result<void> redrive(const Range& range) {
     Offset next = range.unpassed();
     Offset end = range.end;
-    if (next >= end) return {};
+    // The commit also passes deleted letters, so that only one run reports them.
+    if (next >= end && next == range.committed.value_or(0)) return {};
     // A commit that is refused has to show before any job is appended, or each run would duplicate the jobs.
     Result<void> outcome = commit(range.partition, next);
     for (const Offset first = next; outcome && next < end;) {
@@ -274,7 +338,7 @@ class Redrive {
 
   Result<void> take(const Stamp& stamp, const TopicMessage& letter) {
     if (options_.discards_letters) {
-      ++jobs_;
+      ++counts_.jobs;
       return {};
     }
     const std::string topic(error_header(letter, "topic"));
@@ -283,7 +347,7 @@ class Redrive {
     const auto target = target_of(topic);
     if (!target) return tl::unexpected(target.error());
     const auto skip = [&](const char* why) {
-      ++gone_;
+      ++counts_.gone;
       warn("the job at offset " + printable(error_header(letter, "offset")) + " of partition " +
            printable(error_header(letter, "partition")) + " of " + printable(topic) + " is left out: " + why);
       return Result<void>();
@@ -321,7 +385,9 @@ class Redrive {
     for (const auto& [name, value] : job.headers) {
       if (!name.starts_with(letter_header_prefix)) message.headers.push_back({name, value});
     }
-    return (target.writer ? target.writer->add(partition, message) : Result<void>()).map([this] { ++jobs_; });
+    return (target.writer ? target.writer->add(partition, message) : Result<void>()).map([this] {
+      ++counts_.jobs;
+    });
   }
 
   const Options& options_;
@@ -334,23 +400,34 @@ class Redrive {
   std::vector<Range> ranges_;
   std::string doubt_;
   std::map<std::string, Target> targets_;
-  std::uint64_t jobs_ = 0;
-  std::uint64_t gone_ = 0;
+  Counts counts_;
   ProgressLine progress_{"reading dead letters"};
 };
 
-std::string summary_of(const Options& options, std::uint64_t jobs, std::uint64_t gone) {
+void warn_of_lost_letters(const Counts& counts, const std::string& group, const std::string& letters) {
+  if (counts.lost == 0) return;
+  warn((counts.is_lost_a_bound ? "up to " : "") + std::to_string(counts.lost) +
+       (counts.lost == 1 ? " dead letter of " + group + " was" : " dead letters of " + group + " were") +
+       " deleted before a redrive. To protect later ones from expiring: bellwetherctl topic " + letters +
+       " --config " + std::string(keep_unfinished_config) + "=true");
+}
+
+std::string summary_of(const Options& options, const Counts& counts) {
+  const std::uint64_t jobs = counts.jobs;
   const bool discards = options.discards_letters;
   const bool is_dry = options.log.dry_run;
   if (options.json) {
-    Json summary = {{"redriven", discards ? 0 : jobs}, {"left_out", gone}, {"dry_run", is_dry}};
+    Json summary = {{"redriven", discards ? 0 : jobs}, {"left_out", counts.gone}, {"dry_run", is_dry}};
     if (discards) summary["discarded"] = jobs;
+    if (counts.lost > 0) summary["lost"] = counts.lost;
     return summary.dump();
   }
   const char* const redrove = is_dry ? "would redrive " : "redrove ";
   const char* const discarded = is_dry ? "would discard " : "discarded ";
   return (discards ? discarded : redrove) + std::to_string(jobs) + (jobs == 1 ? " job" : " jobs") + " of " +
-         printable(options.log.reader) + (gone > 0 ? "; left out: " + std::to_string(gone) : "");
+         printable(options.log.reader) +
+         (counts.gone > 0 ? "; left out: " + std::to_string(counts.gone) : "") +
+         (counts.lost > 0 ? "; lost: " + std::to_string(counts.lost) : "");
 }
 
 }  // namespace
@@ -384,14 +461,15 @@ int run_redrive(const Options& options) {
   } else if (!doubt.empty()) {
     warn(doubt);
   }
+  warn_of_lost_letters(redrive->counts(), name, letters);
   const Result<void> done = redrive->run();
-  const std::uint64_t jobs = redrive->jobs();
-  const std::uint64_t gone = redrive->gone();
+  const Counts counts = redrive->counts();
   // The line of progress has to go before the result is printed.
   redrive.reset();
   if (!done)
     return not_done("the redrive is incomplete, and another run goes on with it: " + done.error().what);
-  return std::max(print(summary_of(options, jobs, gone) + "\n"), refuses || gone > 0 ? 1 : 0);
+  return std::max(print(summary_of(options, counts) + "\n"),
+                  refuses || counts.gone + counts.lost > 0 ? 1 : 0);
 }
 
 }  // namespace bellwether::ctl

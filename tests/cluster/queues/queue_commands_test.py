@@ -216,6 +216,20 @@ class QueueCommands(WorkTest, SharedClusterTest):
         self.assertEqual(["a", "b"], self.ctl("tail", "--topic", self.name).split())
         self.assertIn("redrove 1 job", self.ctl("redrive", neighbor))
 
+    def test_redrive_reports_deleted_letters_once_and_only_to_their_group(self) -> None:
+        self.ctl("queue", self.name)
+        neighbor = self.add_neighbor()
+        for total, values in ((2, ["a", "b"]), (3, ["c"])):
+            self.reject(self.name, *values)
+            self.wait_for_jobs(dead_letters=total)
+            self.request("DELETE", f"topics/{self.name}.dead/records")
+            for flags in (["--dry-run"], []):
+                self.assertIn(f": {len(values)} dead letter", self.failed_redrive(*flags))
+            self.assertIn("redrove 0 jobs", self.ctl("redrive", self.name))
+        self.assertIn("would redrive 0 jobs", self.ctl("redrive", neighbor, "--dry-run"))
+        self.reject(neighbor, "kept", group=neighbor)
+        self.assertIn("redrove 1 job", self.ctl("redrive", neighbor))
+
 
 class SecuredWork(WorkTest):
     def test_a_token_that_may_read_the_topic_is_enough_at_a_follower(self) -> None:
