@@ -1,7 +1,7 @@
 # The parts without I/O, so that the tests reach them.
 add_library(ctl_decisions STATIC jobs/plan.cpp jobs/record.cpp cluster/member_choice.cpp cluster/diagnosis.cpp
-  access/connection_drain.cpp access/jwt_view.cpp)
-target_link_libraries(ctl_decisions PUBLIC settings nlohmann_json::nlohmann_json)
+  access/connection_drain.cpp access/jwt_view.cpp topics/window_translation.cpp)
+target_link_libraries(ctl_decisions PUBLIC settings state nlohmann_json::nlohmann_json)
 add_library(ctl_schemas STATIC schemas/decoded_fields.cpp schemas/import_mode.cpp schemas/registry_api.cpp schemas/registry_contents.cpp
   schemas/schema_copy.cpp schemas/value_decoder.cpp)
 target_link_libraries(ctl_schemas PUBLIC transport nlohmann_json::nlohmann_json)

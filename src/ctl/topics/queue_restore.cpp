@@ -3,8 +3,12 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
+#include "base/base64.hpp"
 #include "base/printable.hpp"
+#include "ctl/commands.hpp"
 #include "ctl/http_calls.hpp"
+#include "ctl/topics/topic_commands.hpp"
+#include "protocol/group_configs.hpp"
 #include "protocol/topic_configs.hpp"
 #include "settings/shell_word.hpp"
 
@@ -37,6 +41,24 @@ Result<void> check_stopped(const Options& options, const std::string& group) {
                      "--as NAME --no-groups");
 }
 
+// Adds the command that sets the configs later.
+Error unset_configs(const Options& options, const std::string& group, const Json& configs, Error error) {
+  std::string flags;
+  for (const auto& config : configs.items())
+    flags += " --config " + settings::shell_word(config.key() + "=" + config.value().get<std::string>());
+  error.what = "some configs of " + printable(group) + " are not restored: " + error.what +
+               ". To set them:\n  bellwetherctl group " + printable(settings::shell_word(group) + flags) +
+               " --clusterip " + options.members.front() + options.login;
+  return error;
+}
+
+Result<void> set_group_configs(const Options& options, const std::string& group, const Json& configs) {
+  if (configs.empty()) return {};
+  const auto response = put_for_restore(options, client::path_of_group(group), {{"configs", configs}});
+  if (response) return {};
+  return tl::unexpected(unset_configs(options, group, configs, response.error()));
+}
+
 }  // namespace
 
 Result<void> check_no_workers(const Options& options, const state::ConsumerGroups& groups,
@@ -60,24 +82,47 @@ Result<void> restore_starts(const Options& options, const std::string& group, co
   return {};
 }
 
+Result<void> restore_window(const Options& options, const std::string& group, const std::string& topic,
+                            TopicId topic_id, std::uint32_t partition, Offset start,
+                            const state::ShareWindow& window) {
+  const Json body = {{"type", "share"},        {"back", true},    {"topic_id", number(topic_id)},
+                     {"partition", partition}, {"offset", start}, {"window", to_base64(window.encode())}};
+  // A member of 0.3.0 refuses the field, but the next member may be upgraded.
+  client::HttpTerms terms = terms_about_logs();
+  terms.is_unsupported = [usual = terms.is_unsupported](const client::MemberResponse& response) {
+    return response.status == 400 || usual(response);
+  };
+  const client::HttpCall call{"PUT", client::path_of_group(group) + "/" + topic, body.dump()};
+  const auto response = ask_http(options.members, options.timeout, call, terms, Retry::writes_too);
+  if (response && response->status == 400)
+    return failure(std::errc::not_supported,
+                   "the cluster does not take them; its members need release 0.4.0");
+  return response.and_then(json_about_logs).map([](const std::string& /*json*/) {});
+}
+
+std::uint64_t delivery_delay_ms(const Options& options, const state::ConsumerGroup& group) {
+  const auto found = ask_for_json(options, {.target = client::path_of_group(group.name())});
+  if (!found || !found->contains("configs")) return ShareSettings(group.configs()).delay_ms;
+  const std::string delay = found->at("configs").value(std::string(delivery_delay_config), "0");
+  return static_cast<std::uint64_t>(parse_config_integer(delay).value_or(0));
+}
+
 Result<void> restore_group_configs(const Options& options, const state::ConsumerGroup& group) {
   if (group.configs().empty()) return {};
-  const std::string path = client::path_of_group(group.name());
-  Json change = {{"configs", Json::object()}};
-  auto response = put_for_restore(options, path, change);
-  const Json present = response ? Json::parse(*response) : change;
-  std::string flags;
+  const auto present =
+      put_for_restore(options, client::path_of_group(group.name()), {{"configs", Json::object()}})
+          .map([](const std::string& json) { return Json::parse(json).at("configs"); });
+  Json configs = Json::object();
+  // Members of 0.3.0 refuse share.failed.records, which must not cost the group its other configs.
+  Json newer = Json::object();
   for (const auto& [name, value] : list_configs(group.configs())) {
-    if (present.at("configs").contains(std::string(name))) continue;
-    change["configs"][std::string(name)] = std::string(value);
-    flags += " --config " + settings::shell_word(std::string(name) + "=" + std::string(value));
+    if (!present || !present->contains(std::string(name)))
+      (name == failed_records_config && present ? newer : configs)[std::string(name)] = std::string(value);
   }
-  if (response) response = put_for_restore(options, path, change);
-  if (response) return {};
-  return failure(response.error().code, "the configs of " + printable(group.name()) + " are not restored: " +
-                                            response.error().what + ". To set them:\n  bellwetherctl group " +
-                                            printable(settings::shell_word(group.name()) + flags) +
-                                            " --clusterip " + options.members.front() + options.login);
+  // Without the cluster's values, the change could overwrite newer ones.
+  if (!present) return tl::unexpected(unset_configs(options, group.name(), configs, present.error()));
+  if (const auto set = set_group_configs(options, group.name(), newer); !set) warn(set.error().what);
+  return set_group_configs(options, group.name(), configs);
 }
 
 }  // namespace bellwether::ctl

@@ -7,6 +7,7 @@
 #include "client/offset_commits.hpp"
 #include "ctl/options.hpp"
 #include "state/consumer_groups.hpp"
+#include "state/share_window.hpp"
 #include "state/topics.hpp"
 
 namespace bellwether::ctl {
@@ -18,6 +19,13 @@ Result<void> check_no_workers(const Options& options, const state::ConsumerGroup
 // Resets or creates the share group, with empty windows.
 Result<void> restore_starts(const Options& options, const std::string& group, const std::string& topic,
                             TopicId topic_id, const client::OffsetCommits::Offsets& starts);
+// Resets one partition of the group again, now with its window (QU25).
+// Errors: `not_supported` if no member takes windows, as those of 0.3.0 do not.
+Result<void> restore_window(const Options& options, const std::string& group, const std::string& topic,
+                            TopicId topic_id, std::uint32_t partition, Offset start,
+                            const state::ShareWindow& window);
+// Returns the group's share.delivery.delay.ms in the cluster, or that of the backup if the cluster does not tell it.
+std::uint64_t delivery_delay_ms(const Options& options, const state::ConsumerGroup& group);
 // Sets the group's configs that the cluster lacks. A value that the cluster has is newer than the backup, and stays.
 // The error includes the command that sets them later.
 Result<void> restore_group_configs(const Options& options, const state::ConsumerGroup& group);

@@ -8,6 +8,7 @@
 
 #include "backup/topic_reader.hpp"
 #include "base/printable.hpp"
+#include "base/size_text.hpp"
 #include "client/offset_commits.hpp"
 #include "ctl/backup/backup_source.hpp"
 #include "ctl/backup/backup_view.hpp"
@@ -16,7 +17,9 @@
 #include "ctl/progress_line.hpp"
 #include "ctl/topics/queue_restore.hpp"
 #include "ctl/topics/topic_writer.hpp"
+#include "ctl/topics/window_translation.hpp"
 #include "protocol/config_definitions.hpp"
+#include "protocol/group_configs.hpp"
 #include "protocol/plain_json.hpp"
 #include "records/unpacked.hpp"
 #include "settings/shell_word.hpp"
@@ -51,16 +54,24 @@ class TopicRestore {
     if (!topic) return not_done(topic.error().what);
     if (const auto copied = copy_partitions(); !copied)
       return not_done(copied.error().what + ". Remove the topic " + name_ + " before you try again");
-    set_configs_of_copy(options_, name_, later_configs_);
     const auto failures = std::erase_if(
         groups_, [&](const auto& group) { return !restore_group(group.first, group.second, topic->id); });
+    set_configs_of_copy(options_, name_, later_configs_);
     if (failures > 0)
       warn("all messages are restored; --no-groups restores a topic without touching its groups");
-    return print(options_.json ? in_json() : in_words()) != 0 || failures > 0 ? 1 : 0;
+    return print(options_.json ? in_json() : in_words()) != 0 || failures > 0 || has_failed_windows_ ? 1 : 0;
   }
 
  private:
   using Offsets = client::OffsetCommits::Offsets;
+  // This is a group's progress in each partition in which it has any.
+  using Progress = std::map<std::uint32_t, WindowTranslation>;
+
+  struct RestoredQueue {
+    std::uint64_t repeated_jobs = 0;
+    // A delay counts from a job's append, whose time no client can set (QU14).
+    std::uint64_t delay_ms = 0;
+  };
 
   const state::ConsumerGroups& backed_up_groups() const { return source_.state().store().readers(); }
   bool is_share(const std::string& group) const { return backed_up_groups().find(group)->is_share(); }
@@ -94,6 +105,11 @@ class TopicRestore {
     // The text of retention.ms may be outdated.
     if (options_.no_retention || retain_ms_of(find_config(others, "retention.ms")) != topic.retain_ms)
       others = edit_configs(others, config_edit("retention.ms", std::nullopt));
+    // Only the groups' starts protect the unfinished jobs, so the retention has to wait for them.
+    if (keeps_unfinished(topic.configs) && topic.retain_ms > 0 && !options_.no_retention) {
+      settings["retention_ms"] = 0;
+      others = edit_configs(others, config_edit("retention.ms", std::to_string(topic.retain_ms)));
+    }
     later_configs_ = others;
     return create_topic_for_copy(options_, name_, settings.dump());
   }
@@ -113,7 +129,7 @@ class TopicRestore {
         return writer_.flush();
       });
       if (!copied) return copied;
-      translate_offsets_up_to(UINT64_MAX, partition.number);
+      translate_offsets_up_to(UINT64_MAX);
       if (writer_.end_of(partition.number) != next_)
         return failure(std::errc::file_exists,
                        "another producer writes to the topic, so the groups' offsets would be wrong");
@@ -125,8 +141,12 @@ class TopicRestore {
     next_ = 0;
     if (options_.no_groups) return;
     backed_up_groups().visit([&](const state::ConsumerGroup& group) {
-      if (const state::CommittedOffset* committed = group.find(partition.id))
-        untranslated_.emplace(committed->next, group.name());
+      const state::CommittedOffset* committed = group.find(partition.id);
+      if (committed == nullptr) return;
+      auto window = group.is_share() ? state::ShareWindow::decode(committed->text()) : state::ShareWindow();
+      const auto added =
+          groups_[group.name()].try_emplace(partition.number, committed->next, std::move(window));
+      untranslated_.emplace(committed->next, &added.first->second);
     });
   }
 
@@ -144,7 +164,7 @@ class TopicRestore {
     for (std::uint32_t position = 0; position < batch.count(); ++position) {
       const Offset offset = stored.offset + batch.offset_delta(position);
       if (offset < first) continue;
-      translate_offsets_up_to(offset, partition);
+      translate_offsets_up_to(offset);
       keeps_offsets_ = keeps_offsets_ && offset == next_;
       ++next_;
       if (auto added = writer_.add(partition, batch.message(position), batch.header().compression); !added)
@@ -153,22 +173,60 @@ class TopicRestore {
     return {};
   }
 
-  void translate_offsets_up_to(Offset offset, std::uint32_t partition) {
-    for (auto group = untranslated_.begin(); group != untranslated_.end() && group->first <= offset;
-         group = untranslated_.erase(group))
-      groups_.try_emplace(group->second, source_.topic().partitions.size()).first->second[partition] = next_;
+  void translate_offsets_up_to(Offset offset) {
+    while (!untranslated_.empty() && untranslated_.begin()->first <= offset) {
+      WindowTranslation* const translation = untranslated_.extract(untranslated_.begin()).mapped();
+      translation->translate(next_);
+      if (const auto boundary = translation->boundary()) untranslated_.emplace(*boundary, translation);
+    }
   }
 
   // Returns false after it has printed the commands that set the offsets or configs later.
-  bool restore_group(const std::string& group, const Offsets& offsets, TopicId topic) const {
+  bool restore_group(const std::string& group, const Progress& progress, TopicId topic) {
     Options at_members = options_;
     at_members.members = writer_.members();
-    const auto configured = restore_group_configs(at_members, *backed_up_groups().find(group));
+    Offsets offsets(source_.topic().partitions.size());
+    for (const auto& [partition, translation] : progress) offsets[partition] = translation.start();
+    const state::ConsumerGroup& backed_up = *backed_up_groups().find(group);
+    const auto configured = restore_group_configs(at_members, backed_up);
     if (!configured) warn(configured.error().what);
     const auto moved = is_share(group) ? restore_starts(at_members, group, name_, topic, offsets)
                                        : commit(group, offsets, topic);
     if (!moved) warn_of_unset_offsets(group, offsets, moved.error());
+    if (moved && is_share(group)) {
+      queues_[group] = {restore_windows(at_members, backed_up, progress, topic),
+                        delivery_delay_ms(at_members, backed_up)};
+    }
     return configured && moved;
+  }
+
+  // A request has space for one window. Returns how many finished jobs run again, because their windows were refused.
+  std::uint64_t restore_windows(const Options& at_members, const state::ConsumerGroup& group,
+                                const Progress& progress, TopicId topic) {
+    Result<void> outcome;
+    std::uint64_t repeated = 0;
+    bool drops_states = false;
+    for (const auto& [partition, translation] : progress) {
+      state::ShareWindow window = translation.window();
+      const bool has_states = !window.encode().empty();
+      // `redrive` needs this total to notice deleted letters. The other totals would make `doctor` report old losses.
+      if (name_ == source_.topic().name) {
+        const state::CommittedOffset& start = *group.find(source_.topic().partitions[partition]);
+        window.totals.dead_letters = state::ShareWindow::decode(start.text()).totals.dead_letters;
+      }
+      if (outcome && !window.encode().empty())
+        outcome =
+            restore_window(at_members, group.name(), name_, topic, partition, translation.start(), window);
+      if (outcome) continue;
+      drops_states = drops_states || has_states;
+      repeated += window.length() - window.open_records() + window.awaiting_letters();
+    }
+    if (drops_states) {
+      warn("the finished jobs and the attempts of " + printable(group.name()) +
+           " are not restored: " + outcome.error().what);
+      has_failed_windows_ = has_failed_windows_ || outcome.error().code != std::errc::not_supported;
+    }
+    return repeated;
   }
 
   Result<void> commit(const std::string& group, const Offsets& offsets, TopicId topic) const {
@@ -194,23 +252,14 @@ class TopicRestore {
     warn(text);
   }
 
-  // The restore drops the group's windows, so the jobs that were done after a start run again.
-  std::uint64_t repeated_jobs(const std::string& group) const {
-    std::uint64_t jobs = 0;
-    for (const PartitionId id : source_.topic().partitions) {
-      const state::CommittedOffset* start = backed_up_groups().find(group)->find(id);
-      if (start == nullptr) continue;
-      const state::Partition& partition = *source_.state().logs().find(id);
-      const auto window = state::ShareWindow::decode(start->text());
-      jobs += partition.gaps.count(std::max(start->next, partition.first), partition.next) -
-              window.lag(start->next, partition.gaps, partition.first, partition.next);
-    }
-    return jobs;
-  }
-
-  std::string words_of_repeated_jobs(const std::string& group) const {
-    const std::uint64_t jobs = repeated_jobs(group);
-    return jobs == 0 ? "" : "  finished jobs after those, which run again: " + std::to_string(jobs) + "\n";
+  std::string words_of_queue(const std::string& group) const {
+    const auto [repeated_jobs, delay_ms] = queues_.at(group);
+    std::string text = "the share group " + printable(group) + " resumes at its unfinished jobs\n";
+    if (repeated_jobs > 0) text += "  finished jobs that run again: " + std::to_string(repeated_jobs) + "\n";
+    if (delay_ms > 0)
+      text +=
+          "  its delay of " + duration_in_words(delay_ms) + " begins again, even for jobs that were due\n";
+    return text;
   }
 
   std::string in_words() const {
@@ -219,9 +268,8 @@ class TopicRestore {
       text += ", as of " + utc_time_in_words(time_ms);
     text += keeps_offsets_ ? "\nthe messages have their former offsets\n"
                            : "\nthe messages have new offsets, from 0 and without gaps\n";
-    for (const auto& [group, offsets] : groups_)
-      text += is_share(group) ? "the share group " + printable(group) +
-                                    " resumes at its oldest unfinished jobs\n" + words_of_repeated_jobs(group)
+    for (const auto& [group, progress] : groups_)
+      text += is_share(group) ? words_of_queue(group)
                               : "the group " + printable(group) + " resumes at the same messages as before\n";
     return text;
   }
@@ -229,10 +277,11 @@ class TopicRestore {
   std::string in_json() const {
     nlohmann::json told = {
         {"stored", writer_.stored()}, {"same_offsets", keeps_offsets_}, {"groups", nlohmann::json::array()}};
-    for (const auto& [group, offsets] : groups_) {
-      told["groups"].push_back(group);
-      if (const std::uint64_t jobs = is_share(group) ? repeated_jobs(group) : 0; jobs > 0)
-        told["repeated_jobs"] = told.value("repeated_jobs", std::uint64_t{0}) + jobs;
+    for (const auto& [group, progress] : groups_) told["groups"].push_back(group);
+    for (const auto& [group, queue] : queues_) {
+      if (queue.repeated_jobs > 0)
+        told["repeated_jobs"] = told.value("repeated_jobs", std::uint64_t{0}) + queue.repeated_jobs;
+      if (queue.delay_ms > 0) told["repeated_delays_ms"][group] = queue.delay_ms;
     }
     return told.dump(-1, ' ', true, nlohmann::json::error_handler_t::replace) + "\n";
   }
@@ -242,10 +291,12 @@ class TopicRestore {
   const std::string name_;
   TopicWriter writer_;
   std::string later_configs_;
-  // These two belong to the partition that is being copied: its next new offset, and the groups by their old offsets.
+  // These two belong to the partition that is being copied: its next new offset, and the groups by their next boundaries.
   Offset next_ = 0;
-  std::multimap<Offset, std::string> untranslated_;
-  std::map<std::string, Offsets> groups_;
+  std::multimap<Offset, WindowTranslation*> untranslated_;
+  std::map<std::string, Progress> groups_;
+  std::map<std::string, RestoredQueue> queues_;
+  bool has_failed_windows_ = false;
   bool keeps_offsets_ = true;
 };
 

@@ -10,6 +10,7 @@
 #include "client/group_builder.hpp"
 #include "ctl/commands.hpp"
 #include "ctl/http_calls.hpp"
+#include "protocol/group_configs.hpp"
 #include "protocol/topic_configs.hpp"
 
 namespace bellwether::ctl {
@@ -51,6 +52,17 @@ Result<client::PendingGroup> group_of_large(const records::Message& message, rec
   group.count = 1;
   group.messages = bare.take();
   return group;
+}
+
+void set_topic_configs(const Options& options, const std::string& topic, std::string configs) {
+  if (configs.empty()) return;
+  nlohmann::json settings;
+  for (const auto& [name, value] : list_configs(configs)) settings["configs"][std::string(name)] = value;
+  const auto done = ask_about_topic(options, topic,
+                                    settings.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace));
+  if (done) return;
+  std::ranges::replace(configs, '\n', ' ');
+  warn(done.error().what + ". Set these configs again with kafka-configs.sh: " + printable(configs));
 }
 
 }  // namespace
@@ -125,14 +137,11 @@ void TopicWriter::send(std::uint32_t partition, client::PendingGroup group) {
 }
 
 void set_configs_of_copy(const Options& options, const std::string& topic, std::string configs) {
-  if (configs.empty()) return;
-  nlohmann::json settings;
-  for (const auto& [name, value] : list_configs(configs)) settings["configs"][std::string(name)] = value;
-  const auto done = ask_about_topic(options, topic,
-                                    settings.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace));
-  if (done) return;
-  std::ranges::replace(configs, '\n', ' ');
-  warn(done.error().what + ". Set these configs again with kafka-configs.sh: " + printable(configs));
+  // Members of 0.3.0 refuse this config, which must not cost the topic the others. It has to precede retention.ms.
+  if (const auto keeps = find_config(configs, keep_unfinished_config))
+    set_topic_configs(options, topic, edit_configs({}, config_edit(keep_unfinished_config, keeps)));
+  configs = edit_configs(configs, config_edit(keep_unfinished_config, std::nullopt));
+  set_topic_configs(options, topic, std::move(configs));
 }
 
 }  // namespace bellwether::ctl

@@ -1,4 +1,5 @@
 """What an operator sees of a share group and does with it: HTTP, bellwetherctl, the metrics, doctor and restore."""
+import base64
 import json
 import shlex
 from typing import Any
@@ -148,4 +149,26 @@ class QueueTools(WithCtl, QueueTest, SharedClusterTest):
         self.assertIn(f"the share group {self.name} resumes", self.ctl(*restore))
         self.assertEqual({LIMIT: "3", "share.record.lock.duration.ms": "700000"}, self.shown()["configs"])
         self.assertEqual(2, self.described("start"))
-        self.assertEqual(JOBS[2:], values_of(self.worker().join().take(8)))
+        self.assertEqual([JOBS[2], *JOBS[4:]], values_of(self.worker().join().take(7)))
+
+    def test_restore_keeps_the_retention_and_its_exception_and_mentions_the_delay(self) -> None:
+        configs = {"share.keep.unfinished": "true", "retention.ms": "86400000"}
+        self.request("PUT", f"topics/{self.name}", configs=configs)
+        self.produce(*JOBS)
+        self.configure({"share.delivery.delay.ms": 60_000})
+        self.assertEqual(200, self.put(f"{self.name}/{self.name}", offset=0, type="share").status)
+        folder = str(self.cluster.directory / "delayed")
+        self.ctl("backup", folder)
+        copy = f"{self.name}-copy"
+        self.assertRegex(self.ctl("restore", folder, "--topic", self.name, "--as", copy), "delay .* begins again")
+        [topic] = self.request("GET", f"topics/{copy}")
+        self.assertEqual((configs, 86_400_000), (topic["configs"], topic["retention_ms"]))
+
+    def test_a_reset_takes_no_window_beyond_the_end(self) -> None:
+        self.create_topic(self.name)
+        self.produce(*JOBS)
+        # One job is unfinished, and the next eight are done.
+        window = base64.b64encode(bytes([1, *[0] * 24, 0, 247])).decode()
+        self.assertEqual([400, 200], [self.put(f"{self.name}/{self.name}", type="share", partition=0, offset=start,
+                                               window=window).status for start in (2, 1)])
+        self.assertEqual(1, self.shown()["lag"])

@@ -3,9 +3,11 @@
 #include <nlohmann/json.hpp>
 
 #include "api/http/message_query.hpp"
+#include "base/base64.hpp"
 #include "base/percent.hpp"
 #include "protocol/command.hpp"
 #include "protocol/group_configs.hpp"
+#include "state/share_window.hpp"
 
 namespace bellwether::http {
 
@@ -28,6 +30,13 @@ bool read_next(const Json& next, OffsetReset& reset) {
   return true;
 }
 
+// Decoding drops whatever a leader could not load or store again, so a valid window encodes to the same bytes.
+bool read_window(const Json& value, OffsetReset& reset) {
+  if (!value.is_string()) return false;
+  reset.window = from_base64(value.get_ref<const std::string&>()).value_or("");
+  return !reset.window.empty() && state::ShareWindow::decode(reset.window).encode() == reset.window;
+}
+
 // Returns false for any other field, and for a value that the field does not take.
 bool read_reset_field(std::string_view name, const Json& value, OffsetReset& reset) {
   if (name == "shift") {
@@ -37,6 +46,7 @@ bool read_reset_field(std::string_view name, const Json& value, OffsetReset& res
     reset.shift = value.get<std::int64_t>();
     return true;
   }
+  if (name == "window") return read_window(value, reset);
   if (name == "type") {
     reset.is_share = value == "share";
     return reset.is_share;
@@ -89,6 +99,9 @@ tl::expected<OffsetReset, Refusal> read_offset_reset(std::string_view body, std:
       return not_understood('"' + name + "\" has an invalid value", example);
     }
   }
+  if (!reset.window.empty() && !(reset.is_share && reset.partition && reset.offsets.size() == 1))
+    return not_understood(R"("window" belongs to one start of a share group)",
+                          R"(send it with "type":"share", a "partition", and a number as "offset")");
   reset.may_rewind = reset.may_rewind || reset.shift < 0;
   return reset;
 }

@@ -8,7 +8,8 @@
 
 namespace bellwether::http {
 
-constexpr std::string_view offset_fields = "offset,since,shift,partition,topic_id,back,dry_run,create,type";
+constexpr std::string_view offset_fields =
+    "offset,since,shift,partition,topic_id,back,dry_run,create,type,window";
 constexpr std::string_view group_fields = "configs";
 
 tl::expected<std::string, Refusal> group_in_path(const Request& request);
@@ -29,6 +30,8 @@ struct OffsetReset {
   bool may_create = true;
   // The group has to be a share group, and is created as one.
   bool is_share = false;
+  // This is the metadata of the one start that is reset. It is a valid state::ShareWindow (QU25).
+  std::string window = {};
   // The body has "shift", "dry_run", "create" or "type", which no consumer sends with a commit.
   bool is_reset = false;
 };

@@ -10,12 +10,15 @@
 #include "api/http/topics/groups_json.hpp"
 #include "api/http/topics/topic_call.hpp"
 #include "base/printable.hpp"
+#include "protocol/group_configs.hpp"
 #include "protocol/json_writer.hpp"
 #include "service/audit.hpp"
 #include "service/http_workers.hpp"
 #include "service/lock_counts.hpp"
 #include "service/store_service.hpp"
 #include "settings/suggestion.hpp"
+#include "state/share_window.hpp"
+#include "state/tables.hpp"
 
 namespace bellwether::http {
 namespace {
@@ -268,8 +271,9 @@ void commit_offsets(const TopicCall::Ptr& call, const Moving& moving) {
   if (moving.before && moving.before->is_share() != moving.is_share())
     return call->refuse(of_other_kind(moving));
   if (moving.move.is_dry_run) return preview(call, moving);
-  const command::CommitOffsets commit{
+  command::CommitOffsets commit{
       moving.group, moving.offsets, moving.move.may_rewind, {.is_share = moving.is_share()}};
+  commit.places.front().metadata = moving.move.window;
   const bool is_audited =
       !moving.is_commit() || moving.is_share() || service::rewinds(commit, moving.before.get());
   const std::string what = is_audited ? service::describe(commit, moving.before.get(), call->topics()) : "";
@@ -284,6 +288,21 @@ void commit_offsets(const TopicCall::Ptr& call, const Moving& moving) {
     goes_back ? call->refuse(would_go_back(failure, moving)) : refuse_change(call, failure, moving.group);
   };
   call->service().store()->run(commit, call->grant(), std::move(ran), {.trace = call->request().trace});
+}
+
+void commit_window(const TopicCall::Ptr& call, const Moving& moving) {
+  const std::uint64_t length = state::ShareWindow::decode(moving.move.window).length();
+  // The group would take messages that are still to come for finished.
+  if (length > moving.ends.front() - moving.offsets.front().offset) {
+    return call->refuse(refuse(400, ErrorCode::bad_packet,
+                               "the window reaches beyond the end of partition " + moving.partition_name(0),
+                               "append the messages first"));
+  }
+  if (length <= share_window_max || moving.move.is_dry_run) return commit_offsets(call, moving);
+  // A release below this level would read so long a window as an empty one.
+  call->service().logs()->change(
+      {.level = state::sparse_windows_level}, service::own_work,
+      call->then([moving](const TopicCall::Ptr& same) { commit_offsets(same, moving); }));
 }
 
 void find_offsets_by_time(const TopicCall::Ptr& call, Moving moving) {
@@ -369,6 +388,7 @@ void find_offsets(const TopicCall::Ptr& call, Moving moving) {
     moving.ends.push_back(bounds.end_offset);
     moving.gaps.push_back(gaps);
   }
+  if (!reset.window.empty()) return commit_window(call, moving);
   reset.to == OffsetReset::To::time ? find_offsets_by_time(call, std::move(moving))
                                     : commit_offsets(call, moving);
 }

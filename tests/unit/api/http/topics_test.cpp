@@ -10,6 +10,7 @@
 #include "api/http/message_query.hpp"
 #include "api/http/message_text.hpp"
 #include "api/http/topics/group_bodies.hpp"
+#include "base/base64.hpp"
 #include "protocol/entry_fields.hpp"
 #include "records/key_hash.hpp"
 #include "records/unpacked.hpp"
@@ -173,6 +174,22 @@ TEST(MoveOfAReader, NamesExactlyOnePlace) {
         R"({"offset":{"a":1}})", R"({"offset":1,"since":"2h"})", R"({"since":"soon"})",
         R"({"offset":1,"back":1})", R"({"offset":1,"partition":-1})"})
     EXPECT_FALSE(read_offset_reset(body, 0)) << body;
+}
+
+TEST(MoveOfAReader, TakesOnlyAValidWindowForOneStartOfAShareGroup) {
+  const auto reset = [](const std::string& window, const std::string& fields) {
+    return read_offset_reset(R"({"window":")" + to_base64(window) + "\"," + fields + "}", 0);
+  };
+  const std::string head = '\1' + std::string(24, '\0');
+  const std::string valid = head + "\x08\xf7";
+  const std::string start = R"("type":"share","partition":0,"offset":7)";
+  EXPECT_EQ(reset(valid, start).value().window, valid);
+  for (const std::string& window : {std::string(), std::string("junk"), head + "\x08\xff",
+                                    '\3' + valid.substr(1), head + std::string(501, '\x0f')})
+    EXPECT_FALSE(reset(window, start)) << to_base64(window);
+  for (const char* fields : {R"("partition":0,"offset":7)", R"("type":"share","offset":7)",
+                             R"("type":"share","partition":0,"offset":"earliest")"})
+    EXPECT_FALSE(reset(valid, fields)) << fields;
 }
 
 }  // namespace
