@@ -216,7 +216,8 @@ class OutgrowingToKafka(PageTest):
             self.ctl("append", "--topic", "users", "--key", key, value)
         until(lambda: b"Paris" not in self.ctl("tail", "--topic", "users"), "the topic is compacted")
         self.ctl("topic", "users", "--compact-within", "2d")
-        self.ctl("topic", "trimmed", "--retention", "30d", "--config", "message.timestamp.type=LogAppendTime")
+        self.ctl("topic", "trimmed", "--retention", "30d", "--config", "message.timestamp.type=LogAppendTime",
+                 "--config", "share.keep.unfinished=true")
         self.ctl("append", "--topic", "trimmed", stdin=b"gone\ngone\ngone\nkept-1\nkept-2\n")
         kafka = self.connect()
         # MirrorMaker cannot translate these offsets, because it never sees their messages.
@@ -294,7 +295,7 @@ class OutgrowingToKafka(PageTest):
         self.assertLessEqual({"cleanup.policy=compact", "max.compaction.lag.ms=172800000"}, configs["users"])
         self.assertIn("retention.ms=2592000000", configs["trimmed"])
         self.assertEqual(2, sum(name.endswith(".internal") for name in configs))
-        self.assertNotRegex(described, "flush.messages|LogAppendTime")
+        self.assertNotRegex(described, "flush.messages|LogAppendTime|share.keep")
         self.assertEqual("trimmed: 2 messages, 0 missing, 0 extra\n",
                          self.sh("TOPICS=trimmed ./outgrow compare-topics -o s@$(date -d '1 hour ago' +%s000)"))
 
