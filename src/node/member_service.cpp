@@ -34,6 +34,7 @@ service::Service::LogMetrics MemberService::log_metrics(const service::GrantPtr&
     return logs()->span(part, service::own_work).value_or(service::PartSpan()).first;
   };
   view.assigned_topics = service::assigned_topics_at(*this);
+  view.queue_ages = service::queue_ages_at(*this);
   std::vector<LogCensus::Stored> stored;
   for (const auto& [name, topic] : logs_.logs().all())
     stored.push_back({retention_watch_.is_cut_short(topic.id), disk_watch_.growth_if_fastest(topic.id)});

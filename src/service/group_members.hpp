@@ -66,6 +66,8 @@ class GroupMembers {
       std::string_view group) const = 0;
   // Returns the share groups whose locks keep expiring at workers that are alive, with the numbers of those locks.
   virtual std::map<std::string, std::uint64_t> expiring_locks() const = 0;
+  // Returns the result of this member's last lookups, which is never null (QU26).
+  virtual state::QueueAgesPtr queue_ages() const = 0;
   virtual HttpWorkersByGroup http_workers() const = 0;
   // Returns the first few of a share group's unfinished jobs, or nullopt unless this node is the leader.
   virtual std::optional<std::vector<UnfinishedJob>> unfinished_jobs(std::string_view group) const = 0;
@@ -75,6 +77,11 @@ class GroupMembers {
 inline state::TopicsView::AssignedTopics assigned_topics_at(const Service& node) {
   const auto members = node.group_members();
   return members ? members->assigned_topics() : nullptr;
+}
+
+inline state::QueueAgesPtr queue_ages_at(const Service& node) {
+  const auto members = node.group_members();
+  return members ? members->queue_ages() : nullptr;
 }
 
 }  // namespace bellwether::service

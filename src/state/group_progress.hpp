@@ -15,9 +15,16 @@
 
 namespace bellwether::state {
 
-// Returns how many retained records the group has yet to finish.
+// Returns a share group's share.delivery.delay.ms, and 0 for a consumer group.
+std::uint32_t delay_of(const ConsumerGroup& group);
+// Returns the end of the records that count for the group's lag in a partition with this committed end (QU26).
+Offset due_end_of(const ConsumerGroup& group, PartitionId partition, Offset committed_end,
+                  const QueueAges* ages);
+// Returns how many retained records the group has yet to finish, without the jobs that are not due.
 std::uint64_t lag_of(const ConsumerGroup& group, const CommittedOffset& committed,
                      const TopicsView::Partition& partition);
+// Without a committed offset in the partition, this function counts from the oldest message.
+std::uint64_t lag_of(const ConsumerGroup& group, const TopicsView::Partition& partition);
 // Returns how many unfinished records after the committed offset were deleted. When the leader moves a share group's
 // start past them, they count for ShareTotals::lost instead.
 std::uint64_t deleted_unfinished(const ConsumerGroup& group, const CommittedOffset& committed,
@@ -42,11 +49,14 @@ struct ShareJobs {
   std::uint64_t waiting = 0;
   // This many of the waiting jobs have had an attempt.
   std::uint64_t retrying = 0;
+  // The group's delay holds these jobs back. They count neither as waiting nor for the lag.
+  std::uint64_t delayed = 0;
   std::uint64_t running = 0;
   std::uint64_t awaiting_letters = 0;
   std::uint64_t dead_letters = 0;
   std::uint64_t skipped = 0;
   std::uint64_t lost = 0;
+  OldestJob oldest = {};
 
   std::uint64_t failed() const { return awaiting_letters + dead_letters + skipped; }
   ShareJobs& operator+=(const ShareJobs& more);

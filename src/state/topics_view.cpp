@@ -8,7 +8,7 @@
 namespace bellwether::state {
 
 TopicsView::TopicsView(const Topics& topics, const Viewer& viewer)
-    : assigned_topics_(viewer.assigned_topics) {
+    : assigned_topics_(viewer.assigned_topics), queue_ages_(viewer.queue_ages) {
   topics_.reserve(topics.all().size());
   partitions_.reserve(topics.named_partitions() + 1);
   for (const auto& [name, named] : topics.all()) {
@@ -20,7 +20,7 @@ TopicsView::TopicsView(const Topics& topics, const Viewer& viewer)
       const state::Partition& partition = *topics.find(id);
       const Offset first = std::min(viewer.first_kept(id), partition.next);
       partitions_.push_back({id, topics_.size(), first, partition.next, partition.gaps,
-                             partition.committed_end(), partition.deleted_end(first)});
+                             partition.committed_end(), partition.deleted_end(first), queue_ages_.get()});
       topic.messages += partition.gaps.count(0, partition.next);
       topic.kept_messages += partition.gaps.count(first, partition.next);
       topic.bytes += partition.bytes;
@@ -61,6 +61,7 @@ std::set<std::size_t> TopicsView::Lags::assigned_to(const ConsumerGroup& group) 
 
 std::map<std::size_t, std::uint64_t> TopicsView::Lags::of(const ConsumerGroup& group) const {
   std::map<std::size_t, std::uint64_t> by_topic;
+  if (view_.queue_ages_ && delay_of(group) > 0) return due_jobs_of(group);
   for (const std::size_t topic : assigned_to(group)) by_topic[topic] = view_.topics_[topic].lag_max;
   group.visit_places([&](const CommittedOffset& committed) {
     const auto found = by_id_.find(committed.part);
@@ -69,6 +70,21 @@ std::map<std::size_t, std::uint64_t> TopicsView::Lags::of(const ConsumerGroup& g
     const auto lag = by_topic.try_emplace(partition.topic, view_.topics_[partition.topic].lag_max).first;
     lag->second -= partition.kept_from(partition.first) - lag_of(group, committed, partition);
   });
+  return by_topic;
+}
+
+std::map<std::size_t, std::uint64_t> TopicsView::Lags::due_jobs_of(const ConsumerGroup& group) const {
+  std::map<std::size_t, std::uint64_t> by_topic;
+  for (const std::size_t topic : assigned_to(group)) by_topic[topic] = 0;
+  group.visit_places([&](const CommittedOffset& start) {
+    if (const Partition* partition = find(start.part)) by_topic[partition->topic] = 0;
+  });
+  // No job is due in a partition that has no age.
+  for (const QueueAge& age : view_.queue_ages_->of(group.name())) {
+    const Partition* partition = find(age.partition);
+    if (partition != nullptr && by_topic.contains(partition->topic))
+      by_topic[partition->topic] += lag_of(group, *partition);
+  }
   return by_topic;
 }
 

@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "state/consumer_groups.hpp"
+#include "state/queue_ages.hpp"
 #include "state/topics.hpp"
 
 namespace bellwether::state {
@@ -36,6 +37,8 @@ class TopicsView {
     // Returns the first offset of the partition that this member can still read.
     std::function<Offset(PartitionId)> first_kept;
     AssignedTopics assigned_topics = {};
+    // Without the ages, all jobs of share groups count as due.
+    QueueAgesPtr queue_ages = {};
   };
   struct Topic {
     std::string name;
@@ -62,6 +65,8 @@ class TopicsView {
     Offset committed_end = 0;
     // See state::Partition::deleted_end().
     Offset deleted_end = 0;
+    // These are the view's ages, which may be null.
+    const QueueAges* queue_ages = nullptr;
 
     // Returns how many retained messages a consumer group with this committed offset has yet to read.
     std::uint64_t kept_from(Offset committed) const;
@@ -73,6 +78,7 @@ class TopicsView {
     explicit Lags(const TopicsView& view);
     // Returns the group's lag in each topic in which it has a committed offset or an assignment, by the topic's position in topics(). In a partition
     // without a committed offset the group would begin with the oldest message, so all retained messages count.
+    // Jobs that are not due are no lag (QU26).
     std::map<std::size_t, std::uint64_t> of(const ConsumerGroup& group) const;
     // Returns how many messages after the group's committed offsets were deleted, for the topics that have any.
     std::map<std::size_t, std::uint64_t> lost_by(const ConsumerGroup& group) const;
@@ -80,8 +86,11 @@ class TopicsView {
     std::set<std::size_t> assigned_to(const ConsumerGroup& group) const;
     // Returns null if the partition's topic was deleted.
     const Partition* find(PartitionId id) const;
+    const TopicsView& view() const { return view_; }
 
    private:
+    std::map<std::size_t, std::uint64_t> due_jobs_of(const ConsumerGroup& group) const;
+
     const TopicsView& view_;
     std::unordered_map<PartitionId, const Partition*> by_id_;
   };
@@ -94,9 +103,11 @@ class TopicsView {
     return std::span(partitions_).subspan(topic.first_partition, topic.partitions);
   }
   std::size_t partition_count() const { return partitions_.size(); }
+  const QueueAges* queue_ages() const { return queue_ages_.get(); }
 
  private:
   AssignedTopics assigned_topics_;
+  QueueAgesPtr queue_ages_;
   std::vector<Topic> topics_;
   std::vector<Partition> partitions_;
 };

@@ -102,8 +102,9 @@ void Monitor::Facts::add_topics(service::Service& node) {
     if (next < first_offsets.size() && first_offsets[next].first == id) return first_offsets[next++].second;
     return current.start_offset(id, service::own_work);
   };
-  topics.topics = state::TopicsView(
-      current.logs(), {[](std::string_view) { return true; }, first_kept, service::assigned_topics_at(node)});
+  topics.topics =
+      state::TopicsView(current.logs(), {[](std::string_view) { return true; }, first_kept,
+                                         service::assigned_topics_at(node), service::queue_ages_at(node)});
   topics.groups = node.store()->snapshot().readers();
   topics.transactions = current.transactions();
   topics.wall_clock_ms = current.now_ms();

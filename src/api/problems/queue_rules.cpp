@@ -202,8 +202,7 @@ bool may_have_http_workers(const state::ConsumerGroup& group, const TopicFacts& 
 std::chrono::milliseconds longest_quiet_of(const state::ConsumerGroup& group) {
   const ShareSettings settings(group.configs());
   const auto last_retry = static_cast<std::uint8_t>(settings.attempts - 1);
-  return std::chrono::milliseconds(std::int64_t{settings.lock_ms} + settings.backoff_after(last_retry) +
-                                   settings.delay_ms);
+  return std::chrono::milliseconds(std::int64_t{settings.lock_ms} + settings.backoff_after(last_retry));
 }
 
 // A reset empties the window, so --shift +1 would repeat the jobs that were finished after the start.

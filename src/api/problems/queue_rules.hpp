@@ -30,7 +30,7 @@ std::pair<std::string, History::QueueProgress> progress_of(const state::Consumer
                                                            const History& history, Time now);
 // Returns true if the partition delivers nothing more until one of its unfinished jobs ends.
 bool has_full_window(const state::ConsumerGroup& group, const state::CommittedOffset& start);
-// Returns how long a share group may store nothing, because a job runs, waits for its retry, or is delayed.
+// Returns how long a share group may store nothing, because a job runs or waits for its retry.
 std::chrono::milliseconds longest_quiet_of(const state::ConsumerGroup& group);
 
 // Returns true if the group's window counts unfinished jobs, and jobs after this start are done.

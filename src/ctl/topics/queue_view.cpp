@@ -40,17 +40,36 @@ bool has_other_letter_count(const Json& group) {
          group.at("letters_to_redrive") != group.at("jobs").at("dead_letters");
 }
 
-// These columns appear only where they have something to say, because the table is wide already.
+bool has_delayed_jobs(const Json& group) {
+  return is_share_group(group) && group.at("jobs").contains("delayed");
+}
+
+// Nodes of 0.3.0 and followers know no age.
+std::string oldest_job_cell(const Json& object) {
+  const auto ms = number_at(object, "oldest_job_ms");
+  if (!ms) return "-";
+  const std::uint64_t seconds = *ms / 1000;
+  if (seconds < 120) return std::to_string(seconds) + "s";
+  return seconds < 7200 ? std::to_string(seconds / 60) + "m" : std::to_string(seconds / 3600) + "h";
+}
+
+// Except for the age, these columns appear only where they have something to say, because the table is wide already.
 struct OptionalColumns {
   bool http_workers = false;
   bool letters = false;
+  bool delayed = false;
 
   TableRow titles(TableRow row) const {
+    row.emplace_back("oldest job");
+    if (delayed) row.emplace_back("delayed");
     if (http_workers) row.insert(row.end(), {"waiting takes", "held locks"});
     if (letters) row.emplace_back("to redrive");
     return row;
   }
-  TableRow cells(TableRow row, const Json& group) const {
+  // `part` is the group, or one of its topics.
+  TableRow cells(TableRow row, const Json& group, const Json& part) const {
+    row.push_back(oldest_job_cell(part));
+    if (delayed) row.push_back(std::to_string(number_at(part.at("jobs"), "delayed").value_or(0)));
     const Json workers = group.value("http_workers", Json());
     if (http_workers) row.insert(row.end(), {cell(workers, "waiting_takes"), cell(workers, "held_locks")});
     if (letters) row.push_back(cell(group, "letters_to_redrive"));
@@ -89,7 +108,8 @@ Result<Json> ask_about_groups(const Options& options, const std::string& path) {
 
 std::string share_groups_table(const Json& groups) {
   const OptionalColumns more{std::any_of(groups.begin(), groups.end(), has_http_workers),
-                             std::any_of(groups.begin(), groups.end(), has_other_letter_count)};
+                             std::any_of(groups.begin(), groups.end(), has_other_letter_count),
+                             std::any_of(groups.begin(), groups.end(), has_delayed_jobs)};
   std::vector<TableRow> rows = {
       more.titles({"share group", "workers", "topic", "waiting", "running", "failed"})};
   std::string notes;
@@ -97,9 +117,10 @@ std::string share_groups_table(const Json& groups) {
     if (!is_share_group(group)) continue;
     notes += lost_jobs_of(group);
     const std::string name = cell(group, "name"), workers = cell(group, "members");
-    if (group.at("topics").empty()) rows.push_back(more.cells(with_jobs({name, workers, "-"}, group), group));
+    if (group.at("topics").empty())
+      rows.push_back(more.cells(with_jobs({name, workers, "-"}, group), group, group));
     for (const Json& topic : group.at("topics"))
-      rows.push_back(more.cells(with_jobs({name, workers, cell(topic, "topic")}, topic), group));
+      rows.push_back(more.cells(with_jobs({name, workers, cell(topic, "topic")}, topic), group, topic));
   }
   if (std::any_of(groups.begin(), groups.end(), lacks_running_jobs)) notes += unknown_locks_note;
   return rows.size() == 1 ? "" : as_table(rows) + notes;
@@ -117,10 +138,10 @@ std::string share_group_tables(const Json& group) {
     for (const Json& row : topic.at("offsets")) add_row(topic, row);
   }
   for (const Json& row : group.value("uncommitted", Json::array())) add_row(row, row);
-  const OptionalColumns more{has_http_workers(group), has_other_letter_count(group)};
+  const OptionalColumns more{has_http_workers(group), has_other_letter_count(group), has_delayed_jobs(group)};
   return as_table({more.titles(
                        {"share group", "workers", "waiting", "running", "failed", "dead letters", "skipped"}),
-                   more.cells(summary, group)}) +
+                   more.cells(summary, group, group)}) +
          "\n" + configs_table(group) + as_table(rows) + lost_jobs_of(group) +
          (lacks_running_jobs(group) ? unknown_locks_note : "");
 }

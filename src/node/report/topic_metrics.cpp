@@ -28,6 +28,10 @@ struct JobSeries {
   bool has_members = true;
 };
 
+metrics::Exposition::Labels labels_of(const JobSeries& series) {
+  return {{"reader", metrics::label_of_name(series.group)}, {"log", std::string(series.topic)}};
+}
+
 std::vector<JobSeries> job_series_of(const state::TopicsView& view, const state::ConsumerGroups& groups,
                                      const state::LockCounts& locks) {
   std::optional<state::TopicsView::Lags> lags;
@@ -150,9 +154,8 @@ void TopicCensus::add_jobs(metrics::Exposition& exposition) const {
   const std::vector<JobSeries> series = job_series_of(view_, groups_, locks_);
   const auto samples_of = [&series](std::uint64_t ShareJobs::*count) {
     Samples samples;
-    for (const auto& [group, topic, jobs, has_members] : series)
-      samples.push_back({{{"reader", metrics::label_of_name(group)}, {"log", std::string(topic)}},
-                         static_cast<double>(jobs.*count)});
+    for (const JobSeries& each : series)
+      samples.push_back({labels_of(each), static_cast<double>(each.jobs.*count)});
     return samples;
   };
   exposition.gauges("bellwether_queue_waiting_jobs",
@@ -161,6 +164,21 @@ void TopicCensus::add_jobs(metrics::Exposition& exposition) const {
   exposition.gauges("bellwether_queue_running_jobs",
                     "Records that the workers of a share group have locked; only at the leader.",
                     locks_ ? samples_of(&ShareJobs::running) : Samples());
+  exposition.gauges("bellwether_queue_delayed_jobs",
+                    "Records that the delay of a share group holds back; only at the leader.",
+                    locks_ ? samples_of(&ShareJobs::delayed) : Samples());
+  Samples ages, attempts;
+  // A follower that is cut off would see each job grow old.
+  if (locks_ && view_.queue_ages() != nullptr && view_.queue_ages()->has_all_groups) {
+    for (const JobSeries& each : series) {
+      ages.push_back({labels_of(each), static_cast<double>(each.jobs.oldest.age_ms) / 1000});
+      attempts.push_back({labels_of(each), static_cast<double>(each.jobs.oldest.attempts)});
+    }
+  }
+  exposition.gauges("bellwether_queue_oldest_job_seconds",
+                    "Time for which the oldest unfinished job has been due; only at the leader.", ages);
+  exposition.gauges("bellwether_queue_oldest_job_attempts",
+                    "Attempts of the oldest unfinished job that have ended; only at the leader.", attempts);
   exposition.counters("bellwether_queue_dead_letters_total", "Failed records that got a dead letter.",
                       samples_of(&ShareJobs::dead_letters));
   exposition.counters("bellwether_queue_skipped_jobs_total", "Failed records that got no dead letter.",

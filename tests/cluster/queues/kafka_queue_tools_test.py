@@ -52,10 +52,10 @@ class QueueTools(WithCtl, QueueTest, SharedClusterTest):
         self.assertEqual(7, self.described("lag"))
         for node in (self.leader, self.followers[0]):
             rows = cells(self.cluster.ctl("group", self.name, at=node).stdout.decode())
-            self.assertEqual([self.name, "1", "4", "3", "2", "1", "1"], rows[1])
+            self.assertEqual([self.name, "1", "4", "3", "2", "1", "1"], rows[1][:7])
             self.assertIn([self.name, "0", "0", "10", "4", "3", "2"], rows)
             self.assertIn([self.name, "1", self.name, "4", "3", "2"],
-                          cells(self.cluster.ctl("groups", at=node).stdout.decode()))
+                          [row[:6] for row in cells(self.cluster.ctl("groups", at=node).stdout.decode())])
             values, _ = metrics_test.scrape(node)
             self.assertEqual([4, 3, 1, 1] if node is self.leader else [None, None, 1, 1],
                              [values.get(f'bellwether_queue_{name}{{reader="{self.name}",log="{self.name}"}}') for name

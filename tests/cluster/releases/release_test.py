@@ -560,11 +560,13 @@ class Release(ReleaseData, ClusterTest):
         leader = self.cluster.wait_until_serving()
         with Connection(leader.port) as kafka:
             self.assertLessEqual(configs.items(), group_configs(kafka, group).items())
-            self.assertEqual({(topic, 0): len(queue["unfinished"])}, share_offsets(kafka, group, "lag"))
         self.assertEqual([value.encode()] * queue.get("jobs", 1), consume(leader, topic, "%s"))
         # On a machine whose date is earlier than that of the data, a delay would last until that date.
         if int(consume(leader, topic, "%T")[0]) > 1000 * time.time():
             self.cluster.ctl("group", group, "--config", "share.delivery.delay.ms=0").check_returncode()
+        with Connection(leader.port) as kafka:
+            until(lambda: share_offsets(kafka, group, "lag") == {(topic, 0): len(queue["unfinished"])},
+                  "the lag counts the due jobs")
         worker = HttpWorker(leader.address, group, topic)
         jobs = worker.take(10)
         self.assertEqual([(offset, value, 1) for offset in queue["unfinished"]],

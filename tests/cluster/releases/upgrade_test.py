@@ -145,7 +145,7 @@ class Upgrade(UpgradeTest):
         self.assertEqual("a\nb\nc\n", self.ctl("tail", "--topic", "copy"))
         self.ctl("queue", "emails")
         self.ctl("append", "--topic", "emails", "job")
-        self.assertRegex(self.ctl("queues"), r"\n +emails +0 +emails +1 +0 +0\n")
+        self.assertRegex(self.ctl("queues"), r"\n +emails +0 +emails +1 +0 +0\s")
         self.ctl("group", "billing", "--remove", "--yes")
         self.ctl("topic", "copy", "--remove", "--yes")
         self.assertNotRegex(self.ctl("topics"), "copy|billing")

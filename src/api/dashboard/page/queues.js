@@ -18,6 +18,7 @@ export const httpWorkersNote = ({ name, http_workers: http }) => isActive(http)
 
 export const jobFacts = ({ jobs, members, http_workers: http, letters_to_redrive: letters }) => ({
   Waiting: count(jobs.waiting), "Of these, to retry": count(jobs.retrying ?? 0),
+  ...(jobs.delayed > 0 && { Delayed: count(jobs.delayed) }),
   Running: countIfKnown(jobs.running), Failed: count(jobs.failed), "Dead letters": count(jobs.dead_letters), Workers: count(members),
   ...(isActive(http) && { "Waiting takes": count(http.waiting_takes), "Held locks": count(http.held_locks) }),
   ...(letters !== undefined && jobs.dead_letters > 0 && { "To redrive": count(letters) }),

@@ -75,9 +75,9 @@ void without_http_workers(const TopicCall::Ptr& call, const std::string& name,
 void with_confirmed_groups(const TopicCall::Ptr& call,
                            std::function<void(const state::ConsumerGroups&, GroupsJson)> done) {
   with_groups(call, [call, done = std::move(done)](const state::ConsumerGroups& groups) {
-    GroupsJson text(call->topics(), *call->service().logs(), call->grant(),
-                    service::assigned_topics_at(call->service()),
-                    service::lock_counts_at(call->service(), groups));
+    GroupsJson text(
+        call->topics(), *call->service().logs(), call->grant(), service::assigned_topics_at(call->service()),
+        service::lock_counts_at(call->service(), groups), service::queue_ages_at(call->service()));
     const auto source =
         call->service().logs()->allows_share_groups() ? call->service().group_members() : nullptr;
     text.add_queue_facts(groups, source ? source->http_workers() : std::nullopt);

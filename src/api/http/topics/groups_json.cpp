@@ -46,7 +46,7 @@ class GroupsJson::Writer {
     for (const auto& [topic, lag] : lag_by_topic) {
       out.open_object().word("topic", topics[topic].name).number("lag", lag);
       if (lost_by_topic.contains(topic)) out.number("lost", lost_by_topic.at(topic));
-      if (jobs.contains(topic)) add_jobs(jobs.at(topic));
+      if (jobs.contains(topic)) add_jobs_and_age(jobs.at(topic));
       if (members != nullptr) add_offsets(group, topics[topic]);
       out.close_object();
     }
@@ -64,9 +64,17 @@ class GroupsJson::Writer {
   void add_jobs(const state::ShareJobs& jobs) {
     out.open_object("jobs").number("waiting", jobs.waiting);
     if (jobs.retrying > 0) out.number("retrying", jobs.retrying);
+    if (jobs.delayed > 0) out.number("delayed", jobs.delayed);
     out.raw("running", text_.locks_ ? std::to_string(jobs.running) : "null").number("failed", jobs.failed());
     out.number("dead_letters", jobs.dead_letters).number("skipped", jobs.skipped).number("lost", jobs.lost);
     out.close_object();
+  }
+
+  void add_jobs_and_age(const state::ShareJobs& jobs) {
+    add_jobs(jobs);
+    const state::QueueAges* ages = text_.view_.queue_ages();
+    const bool is_known = text_.locks_ && ages != nullptr && ages->has_all_groups;
+    out.raw("oldest_job_ms", is_known ? std::to_string(jobs.oldest.age_ms) : "null");
   }
 
   // Writes and returns nothing for a consumer group.
@@ -78,7 +86,7 @@ class GroupsJson::Writer {
       if (text_.view_.topics()[topic].may_be_named) total += jobs;
     }
     out.word("type", "share");
-    add_jobs(total);
+    add_jobs_and_age(total);
     add_http_workers(group);
     const auto [letters, topic] = state::letters_to_redrive(group, text_.groups_, text_.view_);
     if (topic != nullptr && topic->may_be_named) out.number("letters_to_redrive", letters);
@@ -167,7 +175,7 @@ class GroupsJson::Writer {
         if ((!has_lag && !owners_.contains(partition.id)) || group.find(partition.id) != nullptr) continue;
         if (!std::exchange(is_open, true)) out.open_list("uncommitted");
         out.open_object().word("topic", topic.name).number("partition", number);
-        out.number("end", partition.next).number("lag", partition.kept_from(0));
+        out.number("end", partition.next).number("lag", state::lag_of(group, partition));
         add_owner_or_jobs(group, partition);
         out.close_object();
       }
@@ -199,11 +207,12 @@ class GroupsJson::Writer {
 
 GroupsJson::GroupsJson(const state::Topics& topics, const service::TopicService& topic_service,
                        const service::GrantPtr& grant, state::TopicsView::AssignedTopics assigned_topics,
-                       state::LockCounts locks)
+                       state::LockCounts locks, state::QueueAgesPtr queue_ages)
     : view_(topics,
             {.may_name = [&grant](std::string_view topic) { return service::may_use_log(grant, topic); },
              .first_kept = [&](PartitionId id) { return topic_service.start_offset(id, service::own_work); },
-             .assigned_topics = std::move(assigned_topics)}),
+             .assigned_topics = std::move(assigned_topics),
+             .queue_ages = std::move(queue_ages)}),
       sees_all_(service::may_use_log(grant, {})),
       locks_(std::move(locks)) {}
 

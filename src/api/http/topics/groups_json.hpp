@@ -23,7 +23,7 @@ class GroupsJson {
   // for all topics sees groups with neither committed offsets nor assignments (LG8).
   GroupsJson(const state::Topics& topics, const service::TopicService& topic_service,
              const service::GrantPtr& grant, state::TopicsView::AssignedTopics assigned_topics,
-             state::LockCounts locks = {});
+             state::LockCounts locks = {}, state::QueueAgesPtr queue_ages = {});
 
   // Share groups show their HTTP workers, and how far their redrives have come in `groups`.
   void add_queue_facts(state::ConsumerGroups groups, service::HttpWorkersByGroup http_workers) {

@@ -202,6 +202,7 @@ TopicTablePtr CoordinatorRuntime::topics() const {
 }
 
 void CoordinatorRuntime::start() {
+  queue_watch_.start();
   membership_ = service_.when_member([this] {
     if (service_.logs() == nullptr) return;
     leadership_ = service_.logs()->watch_leadership([this] { follow_leadership(); });
@@ -210,6 +211,7 @@ void CoordinatorRuntime::start() {
 }
 
 void CoordinatorRuntime::stop() {
+  queue_watch_.stop();
   is_stopped_ = true;
   membership_.reset();
   leadership_.reset();

@@ -14,6 +14,7 @@
 
 #include "api/kafka/groups/coordinator.hpp"
 #include "api/kafka/share/http_callers.hpp"
+#include "api/kafka/share/queue_watch.hpp"
 #include "base/step_name.hpp"
 #include "service/group_members.hpp"
 #include "service/service.hpp"
@@ -46,6 +47,7 @@ class CoordinatorRuntime : public service::GroupMembers,
   std::optional<std::map<PartitionId, state::LockCount>> locked_records(
       std::string_view group) const override;
   std::map<std::string, std::uint64_t> expiring_locks() const override;
+  state::QueueAgesPtr queue_ages() const override { return queue_watch_.ages(); }
   service::HttpWorkersByGroup http_workers() const override;
   std::optional<std::vector<service::UnfinishedJob>> unfinished_jobs(std::string_view group) const override;
   HttpCallers& http_callers() { return http_callers_; }
@@ -76,6 +78,7 @@ class CoordinatorRuntime : public service::GroupMembers,
   mutable TopicTablePtr topics_;
   const StepName step_{"Kafka/groups"};
   asio::steady_timer timer_;
+  QueueWatch queue_watch_{service_, timer_.get_executor()};
   Subscription membership_;
   Subscription leadership_;
 

@@ -7,7 +7,7 @@
 #include "api/kafka/share/share_apis.hpp"
 #include "api/kafka/share/share_record.hpp"
 #include "service/store_service.hpp"
-#include "state/share_window.hpp"
+#include "state/group_progress.hpp"
 
 namespace bellwether::kafka {
 namespace {
@@ -18,6 +18,7 @@ struct ShareSnapshot {
   state::ConsumerGroups groups;
   TopicTablePtr table;
   service::GrantPtr grant;
+  state::QueueAgesPtr ages;
   const state::Topics* topics = nullptr;
   // The client has to ask again for the groups that follow limits::described_bytes_max.
   std::size_t listed_bytes = 0;
@@ -40,7 +41,8 @@ void respond_from_snapshot(const RuntimePtr& runtime, const ContextPtr& context,
                            std::function<Encoded(ShareSnapshot&, Version)> describe) {
   auto done = [runtime, context, describe = std::move(describe)](const auto& groups) mutable {
     ShareSnapshot snapshot{groups ? Code::none : group_code_of(groups.error()),
-                           groups.value_or(state::ConsumerGroups()), runtime->topics(), context->grant()};
+                           groups.value_or(state::ConsumerGroups()), runtime->topics(), context->grant(),
+                           runtime->queue_ages()};
     respond_from_topics(context, context->service().logs()->logs(), {.bytes = limits::described_bytes_max},
                         [snapshot = std::move(snapshot), describe = std::move(describe),
                          version = context->version()](const state::Topics& topics) mutable {
@@ -156,14 +158,16 @@ struct DescribedStarts {
 };
 
 // As in Kafka, an unknown group, topic or partition is no error.
-DescribedStart describe_start(const state::Topics& topics, const state::ConsumerGroup* group,
+DescribedStart describe_start(const ShareSnapshot& snapshot, const state::ConsumerGroup* group,
                               const state::Topic* topic, std::int32_t index) {
+  const state::Topics& topics = *snapshot.topics;
   const auto id = find_partition(topic, index);
   const state::CommittedOffset* start = id && group != nullptr ? group->find(*id) : nullptr;
   if (start == nullptr) return {index};
   const state::Partition& partition = *topics.find(start->part);
-  const std::uint64_t lag = state::ShareWindow::decode(start->text())
-                                .lag(start->next, partition.gaps, partition.first, partition.committed_end());
+  const Offset end = state::due_end_of(*group, start->part, partition.committed_end(), snapshot.ages.get());
+  const std::uint64_t lag =
+      state::ShareWindow::decode(start->text()).lag(start->next, partition.gaps, partition.first, end);
   return {index, Code::none, shown_offset(topics, start->part, start->next), static_cast<std::int64_t>(lag)};
 }
 
@@ -182,7 +186,7 @@ DescribedStarts describe_starts(ShareSnapshot& snapshot, const ShareOffsetsReque
     described.topics.push_back({name, topic == nullptr ? Uuid() : uuid_of(*topic)});
     for (const std::int32_t index : indexes) {
       described.topics.back().partitions.push_back(
-          may_read ? describe_start(*snapshot.topics, group, topic, index)
+          may_read ? describe_start(snapshot, group, topic, index)
                    : DescribedStart{index, Code::topic_authorization_failed});
     }
     snapshot.listed_bytes += name.size() + indexes.size() * sizeof(DescribedStart);

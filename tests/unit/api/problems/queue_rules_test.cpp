@@ -86,8 +86,26 @@ TEST_F(QueueRules, AJobMayTakeAsLongAsItsLock) {
 TEST_F(QueueRules, AJobMayWaitForItsDelayAndItsLongestBackOff) {
   configure("share.retry.backoff.ms", "10000");
   configure("share.delivery.delay.ms", "300000");
-  EXPECT_EQ(found(90s + 30s + 80s + 299s), "");
+  EXPECT_EQ(found(24h), "");
+  queue_ages->by_group["mailers"] = {{.partition = partition("orders"), .due_end = 4}};
+  EXPECT_EQ(found(90s + 30s + 79s), "");
   EXPECT_EQ(found(1s), "stalled-group mailers");
+  EXPECT_THAT(first().summary, HasSubstr("with a lag of 4"));
+}
+
+TEST_F(QueueRules, DelayedJobsAreNeitherWaitingNorLagWithOrWithoutAStart) {
+  configure("share.delivery.delay.ms", "300000");
+  ASSERT_TRUE(topics.set({"orders", 3}, TopicId{200}));
+  const auto& ids = topics.find("orders")->partitions;
+  for (const PartitionId id : {ids[1], ids[2]})
+    ASSERT_NE(topics.place({.count = 10, .part = id, .offset = 0}, true), nullptr);
+  store(0, done_after_first(2));
+  queue_ages->by_group["mailers"] = {{ids[0], 5, {7'000, 2}}, {ids[1], 1, {9'000, 0}}};
+  const TopicFacts known = topic_facts();
+  const state::TopicsView::Lags lags(known.topics);
+  EXPECT_EQ(lags.of(*groups.find("mailers")).begin()->second, 3U + 1U);
+  EXPECT_EQ(state::jobs_by_topic(*groups.find("mailers"), lags, {}).begin()->second,
+            (state::ShareJobs{.waiting = 3 + 1, .delayed = 5 + 9 + 10, .oldest = {9'000, 0}}));
 }
 
 TEST_F(QueueRules, APartitionMayWaitForItsTurnUnlessItsWindowIsFull) {

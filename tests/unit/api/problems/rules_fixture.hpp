@@ -63,7 +63,7 @@ class Rules : public testing::Test {
   TopicFacts topic_facts() const {
     const state::TopicsView::Viewer viewer{
         [](std::string_view) { return true; }, [this](PartitionId) { return first_kept; },
-        [](const auto&) { return state::TopicsView::Assignment{.topics = {"orders"}}; }};
+        [](const auto&) { return state::TopicsView::Assignment{.topics = {"orders"}}; }, queue_ages};
     return {state::TopicsView(topics, viewer), groups,        transactions, now_ms(),
             dead_letter_topics_in(topics),     expiring_locks};
   }
@@ -108,6 +108,7 @@ class Rules : public testing::Test {
   state::ConsumerGroups groups;
   state::Transactions transactions = state::Transactions();
   Offset first_kept = 0;
+  std::shared_ptr<state::QueueAges> queue_ages = std::make_shared<state::QueueAges>();
   std::map<std::string, std::uint64_t> expiring_locks;
   service::FakeNode node;
   service::ProblemQuery query;
