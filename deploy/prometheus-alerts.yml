@@ -206,6 +206,13 @@ groups:
         annotations:
           summary: "Unfinished jobs or dead letters keep topic {{ $labels.subject }} for over twice its retention"
           description: "The topic grows until they are finished or given up. bellwetherctl doctor names the group."
+      - alert: BellwetherQueueFailingJobs
+        expr: bellwether:problem{kind="failing-jobs"}
+        for: 5m
+        labels: {severity: warning, problem: failing-jobs}
+        annotations:
+          summary: "Jobs of share group {{ $labels.subject }} keep failing"
+          description: "Find the cause in the workers' logs. bellwetherctl doctor gives the details and the remedy."
       - alert: BellwetherOldTransaction
         expr: bellwether:problem{kind="old-transaction"}
         for: 5m

@@ -212,7 +212,7 @@ void Monitor::look() {
     // Freeing a large history takes milliseconds, so a worker always has the last reference to it.
     if (auto old = std::exchange(self->history_, std::move(result.first));
         !old->standstills.empty() || !old->losses.empty() || !old->lost_jobs.empty() ||
-        !old->queue_progress.empty() || !old->registrations.empty())
+        !old->queue_progress.empty() || !old->last_attempts.empty() || !old->registrations.empty())
       self->service_.workers().put_aside([old = std::move(old)]() mutable { return old.reset(), true; },
                                          [](bool) {});
     self->look_later();

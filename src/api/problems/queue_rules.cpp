@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "api/problems/failing_jobs.hpp"
 #include "protocol/group_configs.hpp"
 #include "state/group_progress.hpp"
 
@@ -206,8 +207,8 @@ std::chrono::milliseconds longest_quiet_of(const state::ConsumerGroup& group) {
 }
 
 // A reset empties the window, so --shift +1 would repeat the jobs that were finished after the start.
-void advise_workers(const state::ConsumerGroup& group, const state::CommittedOffset& start, bool is_dropped,
-                    Problem& stall) {
+void advise_workers(const state::ConsumerGroup& group, const state::CommittedOffset& start,
+                    const state::TopicsView::Partition& partition, bool is_dropped, Problem& stall) {
   if (is_dropped) {
     stall.summary += ", and none of its workers subscribes to that topic";
     stall.advice =
@@ -221,6 +222,15 @@ void advise_workers(const state::ConsumerGroup& group, const state::CommittedOff
     stall.summary += ", and failed jobs wait for their dead letters";
     stall.advice = "Check that the cluster has free disk space for messages:";
     stall.command = "bellwetherctl status";
+    return;
+  }
+  // Such jobs may fill the window, or take all the workers' time.
+  if (const std::uint64_t repeating = repeating_jobs_of(group, start, partition).count; repeating > 0) {
+    stall.summary += ", which includes " + plural(repeating, "job") + " at the last attempt";
+    stall.advice =
+        std::string("Start workers if none is running. Otherwise failing jobs may hold up the others. ") +
+        repeating_jobs_advice;
+    stall.command = command_on("group", group.name(), "--jobs");
     return;
   }
   stall.advice =

@@ -40,7 +40,7 @@ std::chrono::milliseconds longest_job_of(const state::ConsumerGroup& group);
 bool may_have_http_workers(const state::ConsumerGroup& group, const TopicFacts& facts);
 
 // Completes the problem of a stalled share group that has workers. `is_dropped` says that none subscribes to the topic.
-void advise_workers(const state::ConsumerGroup& group, const state::CommittedOffset& start, bool is_dropped,
-                    Problem& stall);
+void advise_workers(const state::ConsumerGroup& group, const state::CommittedOffset& start,
+                    const state::TopicsView::Partition& partition, bool is_dropped, Problem& stall);
 
 }  // namespace bellwether::problems

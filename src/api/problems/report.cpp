@@ -55,6 +55,7 @@ std::string silence_command(const Problem& problem) {
     case Kind::too_few_voters:
     case Kind::no_backup:
       return "bellwetherctl " + verb;
+    case Kind::failing_jobs:
     case Kind::failed_jobs:
     case Kind::held_topic:
     case Kind::open_access:

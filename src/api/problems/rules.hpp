@@ -67,6 +67,11 @@ struct History {
     std::size_t hash = 0;
     Time at;
   };
+  // Jobs up to this offset have been at their last attempt since this time.
+  struct LastAttempts {
+    Offset last = 0;
+    Time since;
+  };
   std::map<NodeId, Time> behind_since;
   // The keys are the subjects of Vitals::login_failures.
   std::map<std::string, Time> login_failing_since;
@@ -74,6 +79,7 @@ struct History {
   std::map<std::pair<std::string, PartitionId>, Loss> losses;
   std::map<std::pair<std::string, PartitionId>, LostJobs> lost_jobs;
   std::map<std::string, QueueProgress> queue_progress;
+  std::map<std::pair<std::string, PartitionId>, LastAttempts> last_attempts;
   // The losses that share groups have stored before this member's first look are of unknown age, and are not reported.
   bool has_seen_groups = false;
   std::uint64_t lost_messages = 0;

@@ -4,6 +4,7 @@
 #include <set>
 #include <unordered_map>
 
+#include "api/problems/failing_jobs.hpp"
 #include "api/problems/queue_rules.hpp"
 #include "api/problems/rules.hpp"
 #include "base/printable.hpp"
@@ -207,6 +208,7 @@ void TopicRules::follow_loss(const state::ConsumerGroup& group, const state::Com
 
 void TopicRules::follow(const state::ConsumerGroup& group, History& next) const {
   if (is_redrive_group(group, facts_.groups)) return;
+  follow_failing_jobs(group, lags_, history_, now_, next);
   std::set<std::size_t> topics;
   for (const state::CommittedOffset& offset : positions_of(group, lags_.assigned_to(group))) {
     const Partition& partition = *find(offset.part);
@@ -219,7 +221,7 @@ void TopicRules::follow(const state::ConsumerGroup& group, History& next) const 
       next.lost_jobs[{group.name(), offset.part}] = lost;
     }
     // Waiting for a transaction does not count, or the group would look stuck as soon as that has ended.
-    if (state::lag_of(group, offset, partition) > 0 && holder_of(group, offset) == nullptr) {
+    if (awaits_progress(group, offset, partition) && holder_of(group, offset) == nullptr) {
       next.standstills[group.name()][offset.part] = standstill_of(group, partition);
     } else if (group.find(offset.part) == nullptr) {
       next.standstills[group.name()][offset.part] = {partition.committed_end, now_, true};
@@ -258,7 +260,7 @@ void TopicRules::check(const state::OpenTransaction& open, Report& report) const
 void TopicRules::advise(const state::ConsumerGroup& group, const state::CommittedOffset& offset,
                         const Partition& partition, bool is_dropped, Problem& stall) const {
   if ((group.is_share() && group.members() > 0) || may_have_http_workers(group, facts_))
-    return advise_workers(group, offset, is_dropped, stall);
+    return advise_workers(group, offset, partition, is_dropped, stall);
   std::string flags = "--topic " + topic_of(partition);
   if (group.members() == 0) {
     stall.summary += " and no Kafka consumer";
@@ -288,7 +290,8 @@ std::optional<Problem> TopicRules::hung_job_of(const state::ConsumerGroup& group
                                                const Partition& partition,
                                                const History::Standstill& standstill,
                                                const Report& report) const {
-  if (!standstill.overtaken_since) return std::nullopt;
+  if (!standstill.overtaken_since || repeating_jobs_of(group, start, partition).first == start.next)
+    return std::nullopt;
   const milliseconds age = time_between(*standstill.overtaken_since, now_);
   if (!report.has_lasted(age, longest_job_of(group) + stalled_after)) return std::nullopt;
   Problem stall{.kind = Kind::stalled_group,
@@ -299,7 +302,7 @@ std::optional<Problem> TopicRules::hung_job_of(const state::ConsumerGroup& group
                 .advice = "",
                 .topic = topic_of(partition),
                 .age = age};
-  advise_workers(group, start, false, stall);
+  advise_workers(group, start, partition, false, stall);
   return stall;
 }
 
@@ -308,7 +311,7 @@ std::optional<Problem> TopicRules::stall_of(const state::ConsumerGroup& group,
                                             const state::CommittedOffset& offset, const Partition& partition,
                                             bool is_dropped, Time progress_at, const Report& report) const {
   const std::uint64_t lag = state::lag_of(group, offset, partition);
-  if (lag == 0) return std::nullopt;
+  if (!awaits_progress(group, offset, partition)) return std::nullopt;
   if (const state::OpenTransaction* holder = holder_of(group, offset)) {
     if (!report.has_lasted(age_of(*holder), stalled_after)) return std::nullopt;
     if (report.is_silenced(Kind::old_transaction, topic_of(partition), age_of(*holder))) return std::nullopt;
@@ -383,6 +386,7 @@ void TopicRules::check_waiting(const state::ConsumerGroup& group, Report& report
 void TopicRules::check(const state::ConsumerGroup& group, IdleLosses& idle, Report& report) const {
   group.is_share() ? check_dead_letters(group, facts_, report) : check_waiting(group, report);
   check_expiring_locks(group, facts_, report);
+  check_failing_jobs(group, lags_, history_, now_, report);
   const std::set<std::size_t> assigned = lags_.assigned_to(group);
   // Nobody has to redrive dead letters before they expire.
   if (is_redrive_group(group, facts_.groups)) return;

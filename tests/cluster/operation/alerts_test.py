@@ -81,6 +81,7 @@ CASES = {
     "QueueExpiringLocks": problem("expiring-locks"),
     "QueueDelayTooLong": problem("delay-too-long"),
     "HeldTopic": problem("held-topic"),
+    "QueueFailingJobs": problem("failing-jobs"),
     "OldTransaction": problem("old-transaction"),
     "CompactionOverdue": gauge("compaction_overdue_passes", 1, 0, silence("compaction-overdue", "cluster")),
     "RetentionCut": gauge('log_retention_cut{log="t"}', 1, ENDS, silence("retention-cut", "t")),

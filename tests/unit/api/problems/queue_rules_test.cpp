@@ -143,6 +143,44 @@ TEST_F(QueueRules, FailedJobsAreListedForAnHour) {
   EXPECT_EQ(found(1min), "");
 }
 
+class JobsAtTheLastAttempt : public QueueRules {
+ protected:
+  // The first job has had four of its five attempts, and the other nine are done.
+  JobsAtTheLastAttempt() {
+    configure("share.failed.records", "retry");
+    configure("share.retry.backoff.ms", "5000");
+    configure("share.window.mode", "unfinished");
+    window.append({.attempts = 4});
+    window.append({.state = state::ShareRecord::State::done}, 9);
+    store(0, window);
+  }
+
+  state::ShareWindow window;
+};
+
+TEST_F(JobsAtTheLastAttempt, AreReportedOnceTheirLastAttemptShouldHaveEndedAndAreNoStall) {
+  EXPECT_EQ(found(40s + 29s), "");
+  EXPECT_EQ(found(1s), "failing-jobs mailers");
+  EXPECT_THAT(first().summary, HasSubstr("1 job of orders"));
+  EXPECT_THAT(first().advice, HasSubstr("reject"));
+  EXPECT_EQ(found(24h), "failing-jobs mailers");
+  store(10, {});
+  EXPECT_EQ(found(), "");
+}
+
+TEST_F(JobsAtTheLastAttempt, LetALaterJobWaitAsLongAsAnyOther) {
+  EXPECT_EQ(found(24h), "failing-jobs mailers");
+  append("orders", 1);
+  EXPECT_EQ(found(90s + 30s + 39s), "failing-jobs mailers");
+  EXPECT_EQ(found(1s), "failing-jobs mailers, stalled-group mailers");
+  EXPECT_THAT(report().problems().at(1).advice, Not(HasSubstr("restart")));
+}
+
+TEST_F(JobsAtTheLastAttempt, DoNotExistInAGroupThatSkipsThem) {
+  configure("share.failed.records", "skip");
+  EXPECT_EQ(found(1h), "stalled-group mailers");
+}
+
 TEST_F(QueueRules, ExpiringLocksNeedAWorkerLimitAndThenALongerLock) {
   expiring_locks["mailers"] = 40;
   EXPECT_EQ(found(), "expiring-locks mailers");
