@@ -66,6 +66,8 @@ class GroupMembers {
       std::string_view group) const = 0;
   // Returns the share groups whose locks keep expiring at workers that are alive, with the numbers of those locks.
   virtual std::map<std::string, std::uint64_t> expiring_locks() const = 0;
+  // Returns the loaded share groups in which an attempt has ended. Only the leader has any.
+  virtual std::map<std::string, state::JobOutcomes> job_outcomes() const = 0;
   // Returns the result of this member's last lookups, which is never null (QU26).
   virtual state::QueueAgesPtr queue_ages() const = 0;
   virtual HttpWorkersByGroup http_workers() const = 0;

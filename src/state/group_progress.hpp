@@ -35,6 +35,19 @@ struct LockCount {
   // This many of the locked records are in a later attempt than their first.
   std::uint32_t retries = 0;
 };
+// The leader counts how the attempts of a share group end, for as long as the group is loaded.
+struct JobOutcomes {
+  std::uint64_t accepted = 0;
+  // This many attempts have failed since the last accept, and this many of them were a job's first.
+  std::uint64_t failed_attempts = 0;
+  std::uint64_t failed_jobs = 0;
+
+  void note_accept() { *this = {accepted + 1}; }
+  void note_failure(bool is_first_attempt) {
+    ++failed_attempts;
+    if (is_first_attempt) ++failed_jobs;
+  }
+};
 // These are the numbers of locked records, by group and partition. Only the leader knows them (QU6).
 using LockCounts = std::optional<std::map<std::string, std::map<PartitionId, LockCount>>>;
 

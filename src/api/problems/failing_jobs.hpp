@@ -23,9 +23,10 @@ RepeatingJobs repeating_jobs_of(const state::ConsumerGroup& group, const state::
 bool awaits_progress(const state::ConsumerGroup& group, const state::CommittedOffset& offset,
                      const state::TopicsView::Partition& partition);
 
-void follow_failing_jobs(const state::ConsumerGroup& group, const state::TopicsView::Lags& lags,
-                         const History& before, Time now, History& next);
-void check_failing_jobs(const state::ConsumerGroup& group, const state::TopicsView::Lags& lags,
-                        const History& history, Time now, Report& report);
+void follow_failing_jobs(const state::ConsumerGroup& group, const TopicFacts& facts,
+                         const state::TopicsView::Lags& lags, const History& before, Time now, History& next);
+void check_failing_jobs(const state::ConsumerGroup& group, const TopicFacts& facts,
+                        const state::TopicsView::Lags& lags, const History& history, Time now,
+                        Report& report);
 
 }  // namespace bellwether::problems

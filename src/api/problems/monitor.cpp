@@ -83,6 +83,7 @@ Monitor::Facts Monitor::gather() const {
   if (topics.allows_share_groups()) facts.topics.dead_letter_topics = dead_letter_topics_in(topics.logs());
   if (const auto groups = service_.group_members()) {
     facts.topics.expiring_locks = groups->expiring_locks();
+    facts.topics.job_outcomes = groups->job_outcomes();
     if (topics.allows_share_groups()) facts.topics.http_workers = groups->http_workers();
   }
   facts.first_offsets.reserve(topics.logs().named_partitions() + 1);
@@ -212,7 +213,8 @@ void Monitor::look() {
     // Freeing a large history takes milliseconds, so a worker always has the last reference to it.
     if (auto old = std::exchange(self->history_, std::move(result.first));
         !old->standstills.empty() || !old->losses.empty() || !old->lost_jobs.empty() ||
-        !old->queue_progress.empty() || !old->last_attempts.empty() || !old->registrations.empty())
+        !old->queue_progress.empty() || !old->last_attempts.empty() || !old->attempts.empty() ||
+        !old->registrations.empty())
       self->service_.workers().put_aside([old = std::move(old)]() mutable { return old.reset(), true; },
                                          [](bool) {});
     self->look_later();

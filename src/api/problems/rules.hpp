@@ -72,6 +72,14 @@ struct History {
     Offset last = 0;
     Time since;
   };
+  struct Attempts {
+    state::JobOutcomes outcomes;
+    // These numbers of jobs were accepted in the last minute, and seen at these times.
+    std::vector<std::pair<Time, std::uint64_t>> accepts = {};
+    // The first and the last failure since the last accept were seen at these times.
+    Time failing_since = {};
+    Time failed_at = {};
+  };
   std::map<NodeId, Time> behind_since;
   // The keys are the subjects of Vitals::login_failures.
   std::map<std::string, Time> login_failing_since;
@@ -80,6 +88,7 @@ struct History {
   std::map<std::pair<std::string, PartitionId>, LostJobs> lost_jobs;
   std::map<std::string, QueueProgress> queue_progress;
   std::map<std::pair<std::string, PartitionId>, LastAttempts> last_attempts;
+  std::map<std::string, Attempts> attempts;
   // The losses that share groups have stored before this member's first look are of unknown age, and are not reported.
   bool has_seen_groups = false;
   std::uint64_t lost_messages = 0;
@@ -106,6 +115,8 @@ struct TopicFacts {
   std::map<std::string, std::uint64_t> expiring_locks = {};
   // At a follower, any share group may have such workers.
   service::HttpWorkersByGroup http_workers = service::HttpWorkersByGroup::value_type();
+  // Only the leader has these counts, too.
+  std::map<std::string, state::JobOutcomes> job_outcomes = {};
 };
 
 // These functions fill in `next`, from the facts and the history before them.

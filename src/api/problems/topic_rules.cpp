@@ -208,7 +208,7 @@ void TopicRules::follow_loss(const state::ConsumerGroup& group, const state::Com
 
 void TopicRules::follow(const state::ConsumerGroup& group, History& next) const {
   if (is_redrive_group(group, facts_.groups)) return;
-  follow_failing_jobs(group, lags_, history_, now_, next);
+  follow_failing_jobs(group, facts_, lags_, history_, now_, next);
   std::set<std::size_t> topics;
   for (const state::CommittedOffset& offset : positions_of(group, lags_.assigned_to(group))) {
     const Partition& partition = *find(offset.part);
@@ -386,7 +386,7 @@ void TopicRules::check_waiting(const state::ConsumerGroup& group, Report& report
 void TopicRules::check(const state::ConsumerGroup& group, IdleLosses& idle, Report& report) const {
   group.is_share() ? check_dead_letters(group, facts_, report) : check_waiting(group, report);
   check_expiring_locks(group, facts_, report);
-  check_failing_jobs(group, lags_, history_, now_, report);
+  check_failing_jobs(group, facts_, lags_, history_, now_, report);
   const std::set<std::size_t> assigned = lags_.assigned_to(group);
   // Nobody has to redrive dead letters before they expire.
   if (is_redrive_group(group, facts_.groups)) return;

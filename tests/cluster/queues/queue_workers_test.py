@@ -226,6 +226,20 @@ class FirstFailedJob(WorkTest):
         self.assertIn("to redrive", self.ctl("queues"))
 
 
+class FailingJobs(WorkTest):
+    def test_doctor_reports_an_outage_before_the_first_dead_letter(self) -> None:
+        [node] = self.cluster.start(1)
+        self.ctl("queue", self.name, "--config", "share.retry.backoff.ms=3000", "--config",
+                 "share.retry.backoff.max.ms=3000", "--config", "share.delivery.count.limit=10")
+        self.put("job")
+        self.start_worker(node, "test -e fixed")
+        until(lambda: b"in a row have failed" in self.cluster.ctl("doctor").stdout, "doctor reports the outage")
+        (self.folder / "fixed").touch()
+        self.put("another")
+        self.wait_for_jobs(waiting=0, running=0, failed=0)
+        self.assertNotIn(b"in a row", self.cluster.ctl("doctor").stdout)
+
+
 class AdviceOnQueues(WorkTest):
     def advice(self, words: str) -> str:
         """Returns what `doctor` prints, once it has these words."""

@@ -12,6 +12,7 @@
 #include "api/kafka/groups/partition_coverage.hpp"
 #include "api/kafka/groups/topic_table.hpp"
 #include "state/consumer_groups.hpp"
+#include "state/group_progress.hpp"
 
 namespace bellwether::kafka {
 
@@ -133,6 +134,7 @@ class CoordinatedGroup {
   virtual std::map<std::string, std::uint64_t> sessions_left_ms() const = 0;
   // See ShareQueue::expiring_locks().
   virtual std::uint64_t expiring_locks() const { return 0; }
+  virtual state::JobOutcomes outcomes() const { return {}; }
 };
 
 }  // namespace bellwether::kafka

@@ -170,6 +170,16 @@ std::map<std::string, std::uint64_t> CoordinatorRuntime::expiring_locks() const 
   return counts;
 }
 
+std::map<std::string, state::JobOutcomes> CoordinatorRuntime::job_outcomes() const {
+  std::map<std::string, state::JobOutcomes> outcomes;
+  if (!coordinator_) return outcomes;
+  coordinator_->visit([&outcomes](const std::string& id, const CoordinatedGroup& group, std::string_view) {
+    if (const auto counts = group.outcomes(); counts.accepted + counts.failed_attempts > 0)
+      outcomes.emplace_hint(outcomes.end(), id, counts);
+  });
+  return outcomes;
+}
+
 service::HttpWorkersByGroup CoordinatorRuntime::http_workers() const {
   if (!coordinator_) return std::nullopt;
   service::HttpWorkersByGroup::value_type workers;

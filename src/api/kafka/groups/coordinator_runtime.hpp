@@ -47,6 +47,7 @@ class CoordinatorRuntime : public service::GroupMembers,
   std::optional<std::map<PartitionId, state::LockCount>> locked_records(
       std::string_view group) const override;
   std::map<std::string, std::uint64_t> expiring_locks() const override;
+  std::map<std::string, state::JobOutcomes> job_outcomes() const override;
   state::QueueAgesPtr queue_ages() const override { return queue_watch_.ages(); }
   service::HttpWorkersByGroup http_workers() const override;
   std::optional<std::vector<service::UnfinishedJob>> unfinished_jobs(std::string_view group) const override;

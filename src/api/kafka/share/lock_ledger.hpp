@@ -8,6 +8,7 @@
 
 #include "base/assert.hpp"
 #include "protocol/job_calls.hpp"
+#include "state/group_progress.hpp"
 
 namespace bellwether::kafka {
 
@@ -62,6 +63,9 @@ class LockLedger {
   // Returns true if no record is locked or waits for its retry. Neither state is stored.
   bool is_empty() const { return holdings_.empty() && backoffs_ == 0; }
 
+  state::JobOutcomes& outcomes() { return outcomes_; }
+  const state::JobOutcomes& outcomes() const { return outcomes_; }
+
  private:
   struct Holding {
     std::uint32_t records = 0;
@@ -71,6 +75,7 @@ class LockLedger {
   std::unordered_map<LockOwner, Holding> holdings_;
   std::uint64_t backoffs_ = 0;
   std::uint64_t http_locks_ = 0;
+  state::JobOutcomes outcomes_;
 };
 
 }  // namespace bellwether::kafka

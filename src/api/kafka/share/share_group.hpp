@@ -75,6 +75,7 @@ class ShareGroup final : public CoordinatedGroup {
     return members_.sessions_left_ms();
   }
   std::uint64_t expiring_locks() const override { return queue_ ? queue_->expiring_locks() : 0; }
+  state::JobOutcomes outcomes() const override { return queue_ ? queue_->outcomes() : state::JobOutcomes(); }
 
  private:
   static constexpr std::int32_t kept_after_call_ms = 60'000;

@@ -318,6 +318,7 @@ void SharePartition::apply(Slot& slot, AcknowledgeType type, const RecordLock& l
     slot.deadline = lock.deadline;
     next_expiry_ = std::min(next_expiry_, slot.deadline);
   } else if (type == AcknowledgeType::accept || type == AcknowledgeType::gap) {
+    if (type == AcknowledgeType::accept) ledger_.outcomes().note_accept();
     set(slot, {State::done});
   } else {
     end_attempt(slot, type == AcknowledgeType::reject, delay_ms);
@@ -359,6 +360,8 @@ void SharePartition::unlock(Offset offset, LockOwner owner, std::uint32_t delay_
 }
 
 void SharePartition::end_attempt(Slot& slot, bool is_rejected, std::optional<std::uint32_t> delay_ms) {
+  // A worker that names a delay puts the job off on purpose.
+  if (!delay_ms) ledger_.outcomes().note_failure(slot.attempts == 0);
   const auto attempts = static_cast<std::uint8_t>(slot.attempts + 1);
   if (!is_rejected && attempts < settings_.attempts) return retry(slot, attempts, delay_ms);
   const state::ShareRecord failure{is_rejected ? State::rejected : State::exhausted, attempts};

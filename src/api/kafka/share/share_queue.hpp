@@ -100,6 +100,7 @@ class ShareQueue {
   std::vector<service::UnfinishedJob> unfinished_jobs() const;
   // Returns how many locks have lately expired at workers that are alive, or 0 if they all expired at one time.
   std::uint64_t expiring_locks() const;
+  const state::JobOutcomes& outcomes() const { return ledger_.outcomes(); }
 
  private:
   enum class Turn : std::uint8_t { idle, ready, claimed };

@@ -181,6 +181,41 @@ TEST_F(JobsAtTheLastAttempt, DoNotExistInAGroupThatSkipsThem) {
   EXPECT_EQ(found(1h), "stalled-group mailers");
 }
 
+class Outages : public QueueRules {
+ protected:
+  // The jobs fail at once, and again after 5 and 15 s. Returns the problems after their third attempt.
+  std::string fail_three_times(std::uint64_t accepted_before, std::uint64_t jobs) {
+    job_outcomes["mailers"] = {accepted_before, jobs, jobs};
+    EXPECT_EQ(found(5s), "");
+    job_outcomes["mailers"].failed_attempts += jobs;
+    EXPECT_EQ(found(10s), "");
+    job_outcomes["mailers"].failed_attempts += jobs;
+    return found();
+  }
+};
+
+TEST_F(Outages, AreReportedUntilAJobSucceeds) {
+  EXPECT_EQ(fail_three_times(0, 1), "failing-jobs mailers");
+  job_outcomes["mailers"].note_accept();
+  EXPECT_EQ(found(), "");
+}
+
+TEST_F(Outages, AreReportedAfterManyJobsHaveSucceeded) {
+  EXPECT_EQ(fail_three_times(100'000, 11), "failing-jobs mailers");
+  EXPECT_THAT(first().summary, HasSubstr("33 attempts in a row"));
+}
+
+TEST_F(Outages, AreNotTheRetriesOfAFewFlakyJobs) {
+  EXPECT_EQ(fail_three_times(95, 5), "");
+  EXPECT_EQ(found(40s), "");
+}
+
+TEST_F(Outages, AreNotOneBurstOfFailures) {
+  job_outcomes["mailers"] = {0, 500, 500};
+  EXPECT_EQ(found(60s), "");
+  EXPECT_EQ(found(), "");
+}
+
 TEST_F(QueueRules, ExpiringLocksNeedAWorkerLimitAndThenALongerLock) {
   expiring_locks["mailers"] = 40;
   EXPECT_EQ(found(), "expiring-locks mailers");

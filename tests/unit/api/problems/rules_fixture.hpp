@@ -64,8 +64,14 @@ class Rules : public testing::Test {
     const state::TopicsView::Viewer viewer{
         [](std::string_view) { return true; }, [this](PartitionId) { return first_kept; },
         [](const auto&) { return state::TopicsView::Assignment{.topics = {"orders"}}; }, queue_ages};
-    return {state::TopicsView(topics, viewer), groups,        transactions, now_ms(),
-            dead_letter_topics_in(topics),     expiring_locks};
+    return {state::TopicsView(topics, viewer),
+            groups,
+            transactions,
+            now_ms(),
+            dead_letter_topics_in(topics),
+            expiring_locks,
+            service::HttpWorkersByGroup::value_type(),
+            job_outcomes};
   }
   Report report() {
     Report result(query, read_silences(node.keys.store, now_ms()));
@@ -110,6 +116,7 @@ class Rules : public testing::Test {
   Offset first_kept = 0;
   std::shared_ptr<state::QueueAges> queue_ages = std::make_shared<state::QueueAges>();
   std::map<std::string, std::uint64_t> expiring_locks;
+  std::map<std::string, state::JobOutcomes> job_outcomes;
   service::FakeNode node;
   service::ProblemQuery query;
   History history;
