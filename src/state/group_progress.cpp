@@ -21,6 +21,20 @@ OldestJob oldest_in(const ConsumerGroup& group, const TopicsView::Partition& par
   return partition.queue_ages->of(group.name(), partition.id).oldest;
 }
 
+const TopicsView::Topic* dead_letter_topic_of(const ConsumerGroup& group, const TopicsView& topics) {
+  const std::string_view name = find_config(group.configs(), dead_letter_topic_config).value_or("");
+  const auto topic = std::ranges::lower_bound(topics.topics(), name, {}, &TopicsView::Topic::name);
+  return topic == topics.topics().end() || topic->name != name ? nullptr : &*topic;
+}
+
+std::uint64_t letters_written_by(const ConsumerGroup& group) {
+  std::uint64_t letters = 0;
+  group.visit_places([&letters](const CommittedOffset& start) {
+    letters += ShareWindow::decode(ShareWindow::without_runs(start.text())).totals.dead_letters;
+  });
+  return letters;
+}
+
 }  // namespace
 
 std::uint32_t delay_of(const ConsumerGroup& group) {
@@ -58,16 +72,15 @@ std::uint64_t deleted_unfinished(const ConsumerGroup& group, const CommittedOffs
 std::pair<std::uint64_t, const TopicsView::Topic*> letters_to_redrive(const ConsumerGroup& group,
                                                                       const ConsumerGroups& groups,
                                                                       const TopicsView& topics) {
-  const std::string_view name = find_config(group.configs(), dead_letter_topic_config).value_or("");
-  const auto topic = std::ranges::lower_bound(topics.topics(), name, {}, &TopicsView::Topic::name);
-  if (topic == topics.topics().end() || topic->name != name) return {0, nullptr};
+  const TopicsView::Topic* topic = dead_letter_topic_of(group, topics);
+  if (topic == nullptr) return {0, nullptr};
   const ConsumerGroup* redrive = groups.find(group.name() + std::string(redrive_group_suffix));
   std::uint64_t letters = 0;
   for (const TopicsView::Partition& partition : topics.partitions_of(*topic)) {
     const CommittedOffset* committed = redrive == nullptr ? nullptr : redrive->find(partition.id);
     letters += partition.kept_from(committed == nullptr ? partition.first : committed->next);
   }
-  return {letters, &*topic};
+  return {letters, topic};
 }
 
 ShareJobs& ShareJobs::operator+=(const ShareJobs& more) {
@@ -135,6 +148,41 @@ std::map<std::size_t, ShareJobs> jobs_by_topic(const ConsumerGroup& group, const
       jobs->second.oldest = std::max(jobs->second.oldest, jobs_in(group, *partition, locks).oldest);
   }
   return by_topic;
+}
+
+LostLetters::LostLetters(const ConsumerGroups& groups, const TopicsView& topics)
+    : groups_(groups), topics_(topics) {
+  groups.visit([&](const ConsumerGroup& group) {
+    if (const auto* topic = group.is_share() ? dead_letter_topic_of(group, topics) : nullptr)
+      written_[topic] += letters_written_by(group);
+  });
+}
+
+std::pair<std::uint64_t, const TopicsView::Topic*> LostLetters::of(const ConsumerGroup& group) const {
+  const auto written = written_.find(group.is_share() ? dead_letter_topic_of(group, topics_) : nullptr);
+  if (written == written_.end() || written->second <= written->first->kept_messages) return {0, nullptr};
+  const TopicsView::Topic& topic = *written->first;
+  const ConsumerGroup* redrive = groups_.find(group.name() + std::string(redrive_group_suffix));
+  std::uint64_t deleted = 0;
+  for (const TopicsView::Partition& partition : topics_.partitions_of(topic)) {
+    const CommittedOffset* passed = redrive == nullptr ? nullptr : redrive->find(partition.id);
+    deleted += partition.gaps.count(passed == nullptr ? 0 : passed->next, partition.deleted_end);
+  }
+  const std::uint64_t lost =
+      std::min({deleted, letters_written_by(group), written->second - topic.kept_messages});
+  return {lost, lost == 0 ? nullptr : &topic};
+}
+
+std::uint64_t LostLetters::add_to(const ConsumerGroup& group,
+                                  std::map<std::size_t, ShareJobs>& jobs_by_topic) const {
+  const std::uint64_t lost = of(group).first;
+  std::uint64_t left = lost;
+  for (auto& [topic, jobs] : jobs_by_topic) {
+    const std::uint64_t here = std::min(left, jobs.dead_letters);
+    jobs.lost += here;
+    left -= here;
+  }
+  return lost - left;
 }
 
 }  // namespace bellwether::state

@@ -82,4 +82,23 @@ ShareJobs jobs_in(const ConsumerGroup& group, const TopicsView::Partition& parti
 std::map<std::size_t, ShareJobs> jobs_by_topic(const ConsumerGroup& group, const TopicsView::Lags& lags,
                                                const LockCounts& locks);
 
+// Counts the dead letters that were deleted before `bellwetherctl redrive` had passed them. A deleted letter no longer
+// names its group, so a group is blamed for no more letters than it has written, and than its topic lacks.
+class LostLetters {
+ public:
+  // The arguments have to outlive this object.
+  LostLetters(const ConsumerGroups& groups, const TopicsView& topics);
+
+  // The topic is null if the group has lost no letter.
+  std::pair<std::uint64_t, const TopicsView::Topic*> of(const ConsumerGroup& group) const;
+  // Adds them to the lost jobs of the topics that have had dead letters, and returns their number.
+  std::uint64_t add_to(const ConsumerGroup& group, std::map<std::size_t, ShareJobs>& jobs_by_topic) const;
+
+ private:
+  const ConsumerGroups& groups_;
+  const TopicsView& topics_;
+  // All groups together have written this many letters to each topic.
+  std::map<const TopicsView::Topic*, std::uint64_t> written_;
+};
+
 }  // namespace bellwether::state

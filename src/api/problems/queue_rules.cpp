@@ -125,11 +125,37 @@ Problem problem_of_lost_jobs(const state::ConsumerGroup& group, const std::strin
           .group = group.name()};
 }
 
+void follow_lost_letters(const state::ConsumerGroup& group, const state::LostLetters& letters,
+                         const History& before, History& next) {
+  const std::uint64_t lost = letters.of(group).first;
+  if (lost == 0) return;
+  next.lost_letters[group.name()] = lost;
+  const auto known = before.lost_letters.find(group.name());
+  next.lost_messages += lost - (known == before.lost_letters.end() ? 0 : std::min(lost, known->second));
+}
+
+void check_lost_letters(const state::ConsumerGroup& group, const state::LostLetters& letters,
+                        Report& report) {
+  const auto [lost, topic] = letters.of(group);
+  if (topic == nullptr) return;
+  report.add({.kind = Kind::lost_messages,
+              .summary = "the group " + group.name() + " has lost " + plural(lost, "job") +
+                         ", whose dead letters were deleted from " + topic->name +
+                         " before a redrive ran them",
+              .advice = "To keep later letters, set " + std::string(keep_unfinished_config) +
+                        "=true on that topic, or lengthen its retention. This problem ends with the next "
+                        "redrive, which also runs the letters that are left:",
+              .command = command_on("redrive", group.name()),
+              .topic = topic->name,
+              .group = group.name(),
+              .inspect = command_on("group", group.name())});
+}
+
 // A group that skips jobs by design has a silence of dead-letter-topic.
 void check_failed_jobs(const state::ConsumerGroup& group, const std::string& topic, std::uint64_t skipped,
                        std::uint64_t dead_letters, const TopicFacts& facts, Report& report) {
   if (report.is_silenced(Kind::dead_letter_topic, group.name(), {})) skipped = 0;
-  // Letters that were redriven or deleted need no further action.
+  // Letters that were redriven need no further action, and deleted ones are lost jobs.
   const auto [remaining, letters_topic] = state::letters_to_redrive(group, facts.groups, facts.topics);
   if (letters_topic != nullptr && remaining == 0) dead_letters = 0;
   if (skipped + dead_letters == 0) return;

@@ -20,6 +20,10 @@ History::LostJobs lost_jobs_of(const state::ConsumerGroup& group, const state::C
                                const state::TopicsView::Partition& partition, const History& history,
                                Time now, std::uint64_t* counter = nullptr);
 Problem problem_of_lost_jobs(const state::ConsumerGroup& group, const std::string& topic, std::uint64_t jobs);
+// Unlike other lost jobs, lost letters stay a problem until a redrive has passed them.
+void follow_lost_letters(const state::ConsumerGroup& group, const state::LostLetters& letters,
+                         const History& before, History& next);
+void check_lost_letters(const state::ConsumerGroup& group, const state::LostLetters& letters, Report& report);
 // Reports the recent jobs that a group has skipped, or has made dead letters of, in one topic.
 void check_failed_jobs(const state::ConsumerGroup& group, const std::string& topic, std::uint64_t skipped,
                        std::uint64_t dead_letters, const TopicFacts& facts, Report& report);

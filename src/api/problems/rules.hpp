@@ -89,6 +89,7 @@ struct History {
   std::map<std::string, QueueProgress> queue_progress;
   std::map<std::pair<std::string, PartitionId>, LastAttempts> last_attempts;
   std::map<std::string, Attempts> attempts;
+  std::map<std::string, std::uint64_t> lost_letters;
   // The losses that share groups have stored before this member's first look are of unknown age, and are not reported.
   bool has_seen_groups = false;
   std::uint64_t lost_messages = 0;

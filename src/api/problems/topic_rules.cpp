@@ -69,7 +69,11 @@ class IdleLosses {
 class TopicRules {
  public:
   TopicRules(const TopicFacts& facts, const History& history, Time now)
-      : facts_(facts), history_(history), now_(now), lags_(facts.topics) {
+      : facts_(facts),
+        history_(history),
+        now_(now),
+        lags_(facts.topics),
+        lost_letters_(facts.groups, facts.topics) {
     facts.transactions.visit_open([this](const auto& open) { return note_holds(open), true; });
   }
 
@@ -124,6 +128,7 @@ class TopicRules {
   const History& history_;
   const Time now_;
   const state::TopicsView::Lags lags_;
+  const state::LostLetters lost_letters_;
   std::unordered_map<PartitionId, Hold> holds_;
 };
 
@@ -209,6 +214,7 @@ void TopicRules::follow_loss(const state::ConsumerGroup& group, const state::Com
 void TopicRules::follow(const state::ConsumerGroup& group, History& next) const {
   if (is_redrive_group(group, facts_.groups)) return;
   follow_failing_jobs(group, facts_, lags_, history_, now_, next);
+  follow_lost_letters(group, lost_letters_, history_, next);
   std::set<std::size_t> topics;
   for (const state::CommittedOffset& offset : positions_of(group, lags_.assigned_to(group))) {
     const Partition& partition = *find(offset.part);
@@ -388,7 +394,8 @@ void TopicRules::check(const state::ConsumerGroup& group, IdleLosses& idle, Repo
   check_expiring_locks(group, facts_, report);
   check_failing_jobs(group, facts_, lags_, history_, now_, report);
   const std::set<std::size_t> assigned = lags_.assigned_to(group);
-  // Nobody has to redrive dead letters before they expire.
+  check_lost_letters(group, lost_letters_, report);
+  // The letters that a redrive has missed are reported for their share group.
   if (is_redrive_group(group, facts_.groups)) return;
   std::map<std::size_t, Time> progress;
   std::map<std::size_t, Problem> stalls;

@@ -84,6 +84,8 @@ std::string lost_jobs_of(const Json& group) {
       text += cell(group, "name") + " has lost " + cell(topic.at("jobs"), "lost") + " of the jobs of " +
               cell(topic, "topic") + ", which were deleted unfinished\n";
   }
+  if (group.contains("lost_letters"))
+    text += cell(group, "lost_letters") + " of these had failed, and no redrive has run their dead letters\n";
   return text;
 }
 

@@ -35,13 +35,16 @@ metrics::Exposition::Labels labels_of(const JobSeries& series) {
 std::vector<JobSeries> job_series_of(const state::TopicsView& view, const state::ConsumerGroups& groups,
                                      const state::LockCounts& locks) {
   std::optional<state::TopicsView::Lags> lags;
+  const state::LostLetters lost_letters(groups, view);
   std::vector<JobSeries> series;
   // A token gets the sum of the jobs whose names it may not see, so that its alerts work, too.
   std::optional<JobSeries> hidden;
   groups.visit([&](const state::ConsumerGroup& group) {
     if (!group.is_share()) return;
     if (!lags) lags.emplace(view);
-    for (const auto& [topic, jobs] : state::jobs_by_topic(group, *lags, locks)) {
+    auto by_topic = state::jobs_by_topic(group, *lags, locks);
+    lost_letters.add_to(group, by_topic);
+    for (const auto& [topic, jobs] : by_topic) {
       if (view.topics()[topic].may_be_named) {
         series.push_back({group.name(), view.topics()[topic].name, jobs, group.members() > 0});
         continue;
@@ -184,7 +187,7 @@ void TopicCensus::add_jobs(metrics::Exposition& exposition) const {
   exposition.counters("bellwether_queue_skipped_jobs_total", "Failed records that got no dead letter.",
                       samples_of(&ShareJobs::skipped));
   exposition.counters("bellwether_queue_lost_jobs_total",
-                      "Records that were deleted before a share group finished them.",
+                      "Records that were deleted unfinished, or as dead letters that no redrive had passed.",
                       samples_of(&ShareJobs::lost));
 }
 

@@ -17,6 +17,7 @@ from http_worker import HttpWorker
 from kafka_queue_failures_test import STEADY
 from kafka_queue_topics_test import NON_EMPTY_GROUP
 from kafka_test import one_part, part_in
+from metrics_test import scrape
 from queue_commands_test import NO_BACKOFF, WorkTest
 from small_kafka import PRODUCE, batch, varint, with_gzip
 from small_kafka_groups import DELETE_GROUPS
@@ -224,6 +225,21 @@ class FirstFailedJob(WorkTest):
         self.ctl("redrive", self.name)
         self.assertNotIn(b"lately failed", self.cluster.ctl("doctor").stdout)
         self.assertIn("to redrive", self.ctl("queues"))
+
+
+class LostLetters(WorkTest):
+    def test_a_deleted_letter_is_a_lost_job(self) -> None:
+        [node] = self.cluster.start(1)
+        self.ctl("queue", self.name)
+        self.put("job")
+        worker = HttpWorker(node.address, self.name, self.name)
+        self.assertEqual(200, worker.settle("reject", worker.take()))
+        self.wait_for_jobs(dead_letters=1, lost=0)
+        self.ctl("topic", f"{self.name}.dead", "--empty", "--yes")
+        self.wait_for_jobs(dead_letters=1, lost=1)
+        self.assertIn(b"has lost 1 job, whose dead letters", self.cluster.ctl("doctor").stdout)
+        values, _ = scrape(node)
+        self.assertEqual(1, values[f'bellwether_queue_lost_jobs_total{{reader="{self.name}",log="{self.name}"}}'])
 
 
 class FailingJobs(WorkTest):

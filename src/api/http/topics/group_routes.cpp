@@ -111,7 +111,7 @@ void show_group(const TopicCall::Ptr& call, const std::string& name) {
     if (group == nullptr) return call->refuse(absent_group(name, configs));
     if (const auto source = call->service().group_members(); source && call->asks_for("jobs"))
       text.list_jobs(may_see_details(*call, group) ? source->unfinished_jobs(name) : std::nullopt);
-    const Cost cost{.records = group->offset_count() + group->members() + text.partitions(),
+    const Cost cost{.records = group->members() + text.partitions() + groups.size() + groups.offset_count(),
                     .bytes = group->bytes()};
     auto write = [group = *group, configs, text = std::move(text), members = visible_members(*call, group)] {
       return text.of_one(group, members(), configs);

@@ -26,7 +26,8 @@ void write_group_configs(JsonWriter& out, std::string_view configs) {
 
 class GroupsJson::Writer {
  public:
-  explicit Writer(const GroupsJson& text) : text_(text), lags_(text.view_) {}
+  explicit Writer(const GroupsJson& text)
+      : text_(text), lags_(text.view_), lost_letters_(text.groups_, text.view_) {}
 
   // Returns false, and writes nothing, if the group is not shown. A listing passes no members, and gets no offsets.
   bool add(const state::ConsumerGroup& group, const std::vector<service::GroupMember>* members,
@@ -81,6 +82,7 @@ class GroupsJson::Writer {
   JobsByTopic add_total_jobs(const state::ConsumerGroup& group) {
     if (!group.is_share()) return {};
     JobsByTopic by_topic = state::jobs_by_topic(group, lags_, text_.locks_);
+    const std::uint64_t lost_letters = lost_letters_.add_to(group, by_topic);
     state::ShareJobs total;
     for (const auto& [topic, jobs] : by_topic) {
       if (text_.view_.topics()[topic].may_be_named) total += jobs;
@@ -90,6 +92,7 @@ class GroupsJson::Writer {
     add_http_workers(group);
     const auto [letters, topic] = state::letters_to_redrive(group, text_.groups_, text_.view_);
     if (topic != nullptr && topic->may_be_named) out.number("letters_to_redrive", letters);
+    if (lost_letters > 0 && topic != nullptr && topic->may_be_named) out.number("lost_letters", lost_letters);
     if (text_.lists_jobs_) add_unfinished();
     return by_topic;
   }
@@ -202,6 +205,7 @@ class GroupsJson::Writer {
 
   const GroupsJson& text_;
   const state::TopicsView::Lags lags_;
+  const state::LostLetters lost_letters_;
   std::map<PartitionId, const service::GroupMember*> owners_;
 };
 

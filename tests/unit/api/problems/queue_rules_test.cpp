@@ -249,6 +249,46 @@ TEST_F(QueueRules, ALossBetweenTwoLooksIsListedButNotAgainAfterARestart) {
   EXPECT_EQ(found(), "");
 }
 
+class DeletedLetters : public QueueRules {
+ protected:
+  // The topic `legacy` has ten letters.
+  DeletedLetters() { configure("errors.deadletterqueue.topic.name", "legacy"); }
+
+  std::uint64_t lost(std::uint64_t written, Offset deleted) {
+    store(10, {.totals = {.dead_letters = written}, .runs = {}});
+    first_kept = deleted;
+    const TopicFacts known = topic_facts();
+    return state::LostLetters(groups, known.topics).of(*groups.find("mailers")).first;
+  }
+};
+
+TEST_F(DeletedLetters, AreLostJobsUntilARedriveHasPassedThem) {
+  EXPECT_EQ(lost(10, 6), 6U);
+  commit("legacy", 2, "mailers.redrive");
+  EXPECT_EQ(lost(10, 6), 4U);
+  EXPECT_THAT(found(24h), HasSubstr("lost-messages mailers"));
+  EXPECT_THAT(found(), HasSubstr("lost-messages mailers"));
+  EXPECT_EQ(history.lost_messages, 4U);
+  commit("legacy", 6, "mailers.redrive");
+  EXPECT_THAT(found(), Not(HasSubstr("lost-messages")));
+}
+
+TEST_F(DeletedLetters, OfAnOlderTopicAreNotTheGroups) {
+  EXPECT_EQ(lost(0, 10), 0U);
+  EXPECT_EQ(lost(3, 7), 0U);
+  EXPECT_EQ(lost(3, 9), 2U);
+}
+
+TEST_F(DeletedLetters, OfASharedTopicCountOnlyForGroupsThatHadAny) {
+  const std::string metadata = state::ShareWindow{.totals = {.dead_letters = 8}, .runs = {}}.encode();
+  EXPECT_FALSE(
+      groups.run(command::CommitOffsets{"others", {{partition("orders"), 10, metadata}}, false, fence}));
+  EXPECT_FALSE(groups.run(
+      command::ConfigureGroup{"others", config_edit("errors.deadletterqueue.topic.name", "legacy")}));
+  EXPECT_EQ(lost(0, 5), 0U);
+  EXPECT_EQ(lost(2, 5), 2U);
+}
+
 TEST_F(QueueRules, ADeadLetterTopicThatTakesNoLettersIsNamed) {
   for (const auto& [topic, reason] : {std::pair<std::string, std::string>{"absent", " does not exist"},
                                       {"legacy", " does not allow"},
