@@ -153,6 +153,18 @@ groups:
         annotations:
           summary: "{{ $value | humanize }} messages of topic {{ $labels.log }} were deleted before group {{ $labels.reader }} read them"
           description: "Lengthen the retention, or add consumers. The alert ends when the group commits a retained offset."
+      # Each attempt may wait for the longest back-off of an hour, and then for an hourly worker. A backlog that shrinks is healthy.
+      - alert: BellwetherQueueOldJob
+        expr: >
+          max by (job, reader, log) (bellwether_queue_oldest_job_seconds > 2 * 3600 * (1 + bellwether_queue_oldest_job_attempts))
+          unless min by (job, reader, log) (bellwether_reader_behind_messages)
+            < min by (job, reader, log) (min_over_time(bellwether_reader_behind_messages[1h] offset 1h))
+          unless on (job, reader) label_replace(bellwether:silenced{kind="stalled-group"}, "reader", "$1", "subject", "(.*)")
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "A job of topic {{ $labels.log }} has been due for {{ $value | humanizeDuration }}, and share group {{ $labels.reader }} does not catch up"
+          description: "Its workers have stopped or are too slow, or the job hangs. bellwetherctl group NAME --jobs lists the running jobs. If the group pauses by design, silence stalled-group for it."
       # A reset of one partition lowers these three counters, which increase() would take for a restart from zero.
       - alert: BellwetherQueueDeadLetters
         expr: >

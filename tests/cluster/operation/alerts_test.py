@@ -12,8 +12,10 @@ import urllib.request
 from typing import Any, NamedTuple
 
 from case import ClusterTest, thorough
+from clock import JumpingClock
 from harness import processes
 from harness.waiting import until
+from preload import preloaded
 from small_kafka import Connection
 from small_kafka_groups import Member
 
@@ -24,6 +26,8 @@ Series = dict[str, int | str]
 MEMBER = 'member_info{member="1",cluster_id="a"}'
 ENDS = "1+0x5 stale"
 DIES = f"1+0x5 0+0x{MINUTES}"
+AGE, ATTEMPTS, LAG = (f'{name}{{reader="g",log="t"}}' for name in (
+    "queue_oldest_job_seconds", "queue_oldest_job_attempts", "reader_behind_messages"))
 
 
 class Case(NamedTuple):
@@ -72,6 +76,8 @@ CASES = {
     "ReaderFallsBehind": gauge('reader_behind_messages{reader="g",log="t"}', rising(100), 5000,
                                silence("stalled-group", "g")),
     "GroupLostMessages": gauge('reader_lost_messages{reader="g",log="t"}', 9, 0, silence("lost-messages", "g")),
+    "QueueOldJob": Case({AGE: rising(60, 3600), ATTEMPTS: 0, LAG: 9},
+                        [{AGE: 0}, {AGE: 3900}, {ATTEMPTS: 1}, {LAG: rising(-1, 100)}, silence("stalled-group", "g")]),
     "QueueDeadLetters": gauge('queue_dead_letters_total{reader="g",log="t"}', "0+0x65 1+0x5", "9+0x65 4+0x5",
                               silence("failed-jobs", "g")),
     "QueueSkippedJobs": gauge('queue_skipped_jobs_total{reader="g",log="t"}', "0+0x65 1+0x5", "9+0x65 4+0x5",
@@ -191,6 +197,34 @@ class RunningPrometheus(ClusterTest):
     def ctl(self, words: str) -> None:
         done = self.cluster.ctl(*words.split())
         self.assertEqual(0, done.returncode, done.stderr)
+
+    @thorough("the alert waits for a minute")
+    def test_a_queue_without_workers_fires_and_one_with_delayed_jobs_does_not(self) -> None:
+        if not self.cluster.program(JumpingClock.LIBRARY).exists():
+            self.skipTest("no such library beside a sanitizer")
+        clocks = []
+        for number in range(3):
+            node = self.cluster.new_node()
+            clocks.append(JumpingClock(node))
+            node.environment = {**preloaded(node, JumpingClock.LIBRARY), **clocks[-1].environment}
+            first = ("--makeMasterOnError", "--join-timeout", "1") if number == 0 else ()
+            node.start("--clusterip", self.cluster.nodes[0].address, *first)
+            until(lambda: self.cluster.is_voter(self.cluster.nodes[-1]), f"{node.name} votes")
+        self.cluster.wait_until_whole(3)
+        self.ctl("queue delayed --config share.delivery.delay.ms=86400000")
+        self.ctl("queue stopped")
+        self.ctl("append --topic stopped job")
+        self.cluster.ctl("append", "--topic", "delayed", stdin=b"job\n" * 1500).check_returncode()
+        for clock in clocks:
+            clock.set(3 * 3600)
+        self.start_prometheus()
+        self.see('bellwether_queue_delayed_jobs{reader="delayed"} == 1500')
+        # BellwetherReaderFallsBehind needs a lag that grows.
+        self.ctl("append --topic delayed job")
+        self.see('ALERTS{alertstate="firing",alertname="BellwetherQueueOldJob",reader="stopped"}')
+        self.see('count(bellwether_reader_behind_messages{reader="delayed"} == 0) == 3')
+        for label in ("reader", "subject"):
+            self.assertEqual([], self.query(f'last_over_time(ALERTS{{{label}="delayed"}}[1h])'))
 
     @thorough("a group stalls after 90 s, and the alerts wait for up to a minute")
     def test_maintenance_fires_nothing_and_an_outage_stays_critical(self) -> None:
