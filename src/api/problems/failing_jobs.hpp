@@ -8,8 +8,7 @@ namespace bellwether::problems {
 
 constexpr const char* repeating_jobs_advice =
     "Fix the cause, which the workers' logs show. Or let a worker reject these jobs, which drops them. Or "
-    "give "
-    "the group a dead-letter topic, as docs/queue-reference.md describes. To list the jobs:";
+    "give the group a dead-letter topic, as docs/queue-reference.md describes. To list the jobs:";
 
 // These retained jobs are at their last attempt, which the group repeats until they are accepted or rejected (QU23).
 struct RepeatingJobs {

@@ -11,6 +11,7 @@
 
 #include "api/kafka/groups/coordinator.hpp"
 #include "api/kafka/share/share_group.hpp"
+#include "ctl/topics/window_translation.hpp"
 #include "protocol/job_calls.hpp"
 #include "records/markers.hpp"
 #include "state/job_holds.hpp"
@@ -26,7 +27,8 @@ constexpr const char* more_configs_of_queue =
     "share.retry.backoff.ms=5000\nshare.window.mode=unfinished\nshare.worker.max.record.locks=1\n";
 
 enum class Maker : std::uint8_t { queue, work, take };
-enum class Fate : std::uint8_t { uncommitted, aborted, marker, pending, settled, deleted };
+// The verdict on an unconfirmed job was lost with its leader, so the job may run again.
+enum class Fate : std::uint8_t { uncommitted, aborted, marker, pending, unconfirmed, settled, deleted };
 
 struct Record {
   Fate fate = Fate::pending;
@@ -181,7 +183,33 @@ class History final : public ShareHost {
     }
   }
 
-  void restore() {}
+  // The topic is backed up, removed and restored, as by `restore --topic`. Its messages get new offsets and times.
+  void restore() {
+    std::vector<Log> restored(partitions_.size());
+    std::vector<ctl::WindowTranslation> translations;
+    for (const PartitionId id : partitions_) {
+      end_transaction(id);
+      const Log& old = logs_.at(id);
+      std::vector<Record>& records = restored[translations.size()].records;
+      auto& translation = translations.emplace_back(store_.find("g")->find(id)->next, window_of(id));
+      for (Offset offset = old.first; offset < old.records.size(); ++offset) {
+        const Fate fate = old.records[offset].fate;
+        if (fate == Fate::aborted || fate == Fate::marker) continue;
+        while (translation.boundary() && translation.boundary() <= offset)
+          translation.translate(records.size());
+        records.push_back({fate, now_ms_});
+      }
+      while (translation.boundary()) translation.translate(records.size());
+    }
+    store_.run(command::ForgetPartitions{partitions_});
+    create_topic(restored[0], restored[1]);
+    for (std::size_t at = 0; at < partitions_.size(); ++at) {
+      const std::string window = translations[at].window().encode();
+      EXPECT_FALSE(store_.run(command::CommitOffsets{
+          "g", {{partitions_[at], translations[at].start(), window}}, true, {.is_share = true}}));
+    }
+    coordinator_->find_with_members(store_, "g");
+  }
 
   // ---- the host
 
@@ -306,15 +334,16 @@ class History final : public ShareHost {
     const auto job = take();
     if (!job) return false;
     Fate& fate = logs_.at(job->partition).records.at(job->offset).fate;
-    EXPECT_TRUE(fate == Fate::pending || fate == Fate::settled) << "the record is no committed job";
+    EXPECT_TRUE(fate == Fate::pending || fate == Fate::unconfirmed) << "the record is no unfinished job";
     if (has_faults_ && one_in(20)) return true;
     auto verdict = is_outage_ ? AcknowledgeType::release : AcknowledgeType::accept;
     if (has_faults_ && one_in(20)) verdict = AcknowledgeType::reject;
-    if (verdict != AcknowledgeType::release) fate = Fate::settled;
+    const bool is_lost = has_faults_ && one_in(60);
+    if (verdict != AcknowledgeType::release) fate = is_lost ? Fate::unconfirmed : Fate::settled;
     in_group([&](ShareGroup& group) {
       group.queue().settle(job->partition, job->offset, verdict, group.lock_for(LockOwner{job->owner}));
     });
-    has_faults_&& one_in(60) ? change_leader() : settle();
+    is_lost ? change_leader() : settle();
     return true;
   }
 
