@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "protocol/entry_fields.hpp"
+#include "protocol/group_configs.hpp"
 #include "protocol/topic_configs.hpp"
 
 namespace bellwether::state {
@@ -286,7 +287,8 @@ ConsumerGroups::Failure ConsumerGroups::run(const command::DeleteGroup& command)
   if (group->members() > 0 || group->staged_count() > 0)
     return refused_for(FailedOperation::Why::has_members);
   ConsumerGroup rest(command.group);
-  rest.configs_ = group->configs_;
+  if (!forgets_default_configs_ || group->configs() != edits_for_http_group({}))
+    rest.configs_ = group->configs_;
   rest.changed_ = group->changed_;
   store_shrunk(std::move(rest));
   return std::nullopt;

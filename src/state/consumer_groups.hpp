@@ -154,6 +154,8 @@ class ConsumerGroups {
   void set_time(std::uint64_t time_ms) { time_ms_ = time_ms; }
   // From now on, eviction picks a group of the largest application instead of the least recently changed group (LG17).
   void evict_fairly() { evicts_fairly_ = true; }
+  // From now on, a deleted group leaves no configs behind if it has only those that a `take` gives (QU23).
+  void forget_default_configs() { forgets_default_configs_ = true; }
   const Evictions& evictions() const { return evictions_; }
 
   Failure run(const command::CommitOffsets& command);
@@ -252,6 +254,7 @@ class ConsumerGroups {
 
   std::uint64_t time_ms_ = 0;
   bool evicts_fairly_ = false;
+  bool forgets_default_configs_ = false;
   Evictions evictions_;
   GroupLimits limits_;
   Tree<Order> tree_;

@@ -280,6 +280,7 @@ std::vector<Outcome> Store::recall(const Caller& caller,
 
 void Store::raise_level(std::uint32_t level) {
   if (level >= fair_eviction_level) consumer_groups_.evict_fairly();
+  if (level >= kept_jobs_level) consumer_groups_.forget_default_configs();
   if (level >= deletion_map_level) maps_deletions_ = true;
 }
 

@@ -32,7 +32,9 @@ void check_hold(const service::Vitals::Topic& topic, const state::ConsumerGroups
       .group = group};
   if (is_for_letters) {
     problem.inspect = command_on("redrive", group, "--dry-run");
-    problem.advice = "Run the letters again, or add --discard, which gives them up:";
+    problem.advice =
+        "Run the letters again, or add --discard, which gives them up. In a topic that groups share, each "
+        "one's redrive has to pass all letters:";
     problem.command = command_on("redrive", group);
   }
   report.add(std::move(problem));

@@ -107,18 +107,32 @@ class QueueSetup {
     return has_own_topic() && config(dead_letter_topic_config) == name_ + ".dead" && !others.empty();
   }
 
+  Json configs_for_failures() const {
+    return {{dead_letter_topic_config, name_ + ".dead"},
+            {dead_letter_copy_config, "true"},
+            {retry_backoff_config, "5000"}};
+  }
+
   Json usual_configs() const {
-    Json usual = {{dead_letter_topic_config, name_ + ".dead"},
-                  {dead_letter_copy_config, "true"},
-                  {retry_backoff_config, "5000"}};
-    if (serves_other_topics()) {
-      // A group with neither back-off nor dead letters drops its jobs in any outage.
-      const bool is_bare =
-          !configs_.contains(dead_letter_topic_config) && !configs_.contains(retry_backoff_config);
-      return is_bare && is_log_name(name_ + ".dead") ? usual : Json::object();
-    }
+    if (serves_other_topics() || is_finished()) return Json::object();
+    Json usual = configs_for_failures();
     usual.update({{offset_reset_config, "earliest"}, {worker_limit_config, "1"}});
-    return is_finished() ? Json::object() : usual;
+    return usual;
+  }
+
+  // A group of other topics with neither back-off nor dead letters drops its jobs in any outage. The back-off that `take`
+  // sets beside share.failed.records is no choice of the user's. A refusal must not keep the command from showing the group.
+  void protect_bare_group() {
+    const bool has_own_backoff =
+        configs_.contains(retry_backoff_config) && !configs_.contains(failed_records_config);
+    if (!serves_other_topics() || has_own_backoff || configs_.contains(dead_letter_topic_config) ||
+        options_.log.configs.contains(std::string(dead_letter_topic_config)) || !is_log_name(name_ + ".dead"))
+      return;
+    Json edits = configs_for_failures();
+    for (const auto& known : configs_.items()) edits.erase(known.key());
+    for (const auto& [name, value] : options_.log.configs) edits.erase(name);
+    if (const auto changed = change_configs(edits); !changed)
+      warn("the group " + name_ + " gets no dead letters: " + changed.error().what);
   }
 
   // Only a new delay or a new topic is checked, so the command can still show and repair a group whose jobs expire.
@@ -139,7 +153,12 @@ class QueueSetup {
       edits[name] = value.empty() ? Json() : Json(value);
       if (config(name) == value) edits.erase(name);
     }
-    if (auto checked = check_retentions(edits); !checked || edits.empty()) return checked;
+    if (auto checked = check_retentions(edits); !checked) return checked;
+    protect_bare_group();
+    return edits.empty() ? Result<void>() : change_configs(edits);
+  }
+
+  Result<void> change_configs(const Json& edits) {
     // The topic of the letters comes first, or a running group would skip the jobs that fail meanwhile.
     if (const Json letters = edits.value(dead_letter_topic_config, Json());
         group_.is_object() && letters.is_string()) {
@@ -183,35 +202,39 @@ class QueueSetup {
     if (takes_letters && !configs.contains(dead_letter_allowance_config))
       change["configs"][dead_letter_allowance_config] = "true";
     const std::string line = (found ? "changed the topic " : "created the topic ") + topic + "\n";
+    Result<std::string> obstacle;
     if ((!found || topic == name_ + ".dead") && !configs.contains(keep_unfinished_config)) {
-      const auto is_kept = put_keeping_jobs(topic, change);
-      if (!is_kept) return tl::unexpected(is_kept.error());
-      if (*is_kept) return changes_ += line, Result<void>();
+      obstacle = put_keeping_jobs(topic, change);
+      if (!obstacle) return tl::unexpected(obstacle.error());
+      if (obstacle->empty()) return changes_ += line, Result<void>();
     }
-    if (change.empty()) return {};
-    return ask_about_topic(options_, topic, change.dump()).map([&](const TopicFacts& /*changed*/) {
+    if (!change.empty()) {
+      if (const auto changed = ask_about_topic(options_, topic, change.dump()); !changed)
+        return tl::unexpected(changed.error());
       changes_ += line;
-    });
+    }
+    if (!obstacle->empty()) {
+      warn("a retention of " + topic + " would also delete unfinished jobs; " + *obstacle +
+           ", run: bellwetherctl topic " + topic + " --config " + std::string(keep_unfinished_config) +
+           "=true");
+    }
+    return {};
   }
 
-  // Makes the change together with share.keep.unfinished. Returns false if that config is refused, because the queue has
-  // to work during an upgrade, and for a token that may not change topics.
-  Result<bool> put_keeping_jobs(const std::string& topic, Json change) {
+  // Makes the change together with share.keep.unfinished. If that config is refused, nothing changes, and the result says
+  // when it can be set: the queue has to work during an upgrade, and for a token that may not change topics.
+  Result<std::string> put_keeping_jobs(const std::string& topic, Json change) {
     change["configs"][keep_unfinished_config] = "true";
     const auto response = ask_http(options_.members, options_.timeout,
                                    {"PUT", "/v1/topics/" + topic, change.dump()}, {}, Retry::writes_too);
     const auto json = response.and_then(json_about_logs);
-    if (json) return needed_level_ = state::kept_jobs_level, true;
+    if (json) return needed_level_ = state::kept_jobs_level, "";
     const int status = response ? response->status : 0;
-    const bool needs_upgrade =
-        status == 501 ||
-        (status == 400 && json.error().what.find(keep_unfinished_config) != std::string::npos);
-    if (!needs_upgrade && status != 403) return tl::unexpected(json.error());
-    warn("a retention of " + topic + " would also delete unfinished jobs; " +
-         (needs_upgrade ? "once all members are upgraded" : "with a token that may manage the topic") +
-         ", run: bellwetherctl topic " + topic + " --config " + std::string(keep_unfinished_config) +
-         "=true");
-    return false;
+    if (status == 501 ||
+        (status == 400 && json.error().what.find(keep_unfinished_config) != std::string::npos))
+      return "once all members are upgraded";
+    if (status == 403) return "with a token that may manage the topic";
+    return tl::unexpected(json.error());
   }
 
   // With its starts the group counts the jobs that wait, and those that are lost, before any worker has run. A group

@@ -43,14 +43,21 @@ class WorkerGroup {
   asio::awaitable<void> check() {
     Reply configs = co_await ask("GET", path_, "");
     if (configs.status == 200 && !configs.body.contains("configs")) configs = co_await ask_for_configs();
-    if (configs.status != 200 || config_in(configs.body, failed_records_config) == "retry") co_return;
+    if (configs.status != 200) co_return;
+    const std::string failed_records = config_in(configs.body, failed_records_config);
+    const auto complain = [&](const std::string& reason, const std::string& remedy) {
+      warn(printable("the group " + group_ + " drops " + (failed_records == "retry" ? "rejected" : "failed") +
+                     " jobs, because " + reason + "; to keep them, run: bellwetherctl " + remedy));
+    };
     const std::string letters = config_in(configs.body, dead_letter_topic_config);
     if (letters.empty()) {
-      // `queue` adds dead letters to a group of another name only if that has no back-off.
-      const bool gets_letters = group_ == topic_ || config_in(configs.body, retry_backoff_config).empty();
+      // `queue` leaves a group of other topics alone once its user has chosen a back-off.
+      const bool needs_names = group_ != topic_ && failed_records.empty() &&
+                               !config_in(configs.body, retry_backoff_config).empty();
+      const std::string names = " --config " + std::string(dead_letter_copy_config) + "=true --config " +
+                                std::string(dead_letter_topic_config) + "=" + letters_name();
       complain("it has no dead-letter topic",
-               "queue " + settings::shell_word(group_) +
-                   (gets_letters ? "" : " --config " + std::string(failed_records_config) + "=retry"));
+               "queue " + settings::shell_word(group_) + (needs_names ? names : ""));
       co_return;
     }
     const Reply found = co_await ask("GET", "/v1/topics/" + letters, "");
@@ -92,7 +99,7 @@ class WorkerGroup {
   asio::awaitable<Reply> ask_for_configs() { return ask("PUT", path_, R"({"configs":{}})"); }
 
   asio::awaitable<void> add_dead_letters(Json configs) {
-    const std::string name = (is_log_name(group_ + ".dead") ? group_ : topic_) + ".dead";
+    const std::string name = letters_name();
     if (name == topic_) co_return;
     Reply topic = co_await ask("GET", "/v1/topics/" + name, "");
     if (topic.status == 404) {
@@ -113,10 +120,7 @@ class WorkerGroup {
     co_await ask("PUT", path_, change.dump());
   }
 
-  void complain(const std::string& reason, const std::string& remedy) const {
-    warn(printable("the group " + group_ + " drops failed jobs, because " + reason +
-                   "; to keep them, run: bellwetherctl " + remedy));
-  }
+  std::string letters_name() const { return (is_log_name(group_ + ".dead") ? group_ : topic_) + ".dead"; }
 
   const CallMember call_;
   const std::string group_;

@@ -120,7 +120,7 @@ void warn_of_holds(const Options& options, const Json& topic) {
     const std::string name = printable(settings::shell_word(group.at("name").get<std::string>()));
     const Json entry = entry_for(group, topic);
     // The lag leaves out the jobs that are not due yet.
-    if (entry.is_object() && (entry.at("lag") != 0 || number_at(entry.at("jobs"), "waiting") > 0U)) {
+    if (entry.is_object() && (entry.at("lag") != 0 || number_at(entry.at("jobs"), "delayed") > 0U)) {
       ++named;
       warn("the retention spares the oldest unfinished job of the group " + name +
            ", and all later messages");

@@ -239,6 +239,11 @@ class SecuredWork(WorkTest):
         [follower] = [node for node in self.cluster.nodes if node is not leader]
         self.ctl("queue", self.name)
         self.put("job")
+        self.ctl("group", "billing", "--topic", self.name, "--to", "earliest", "--create", "--share")
+        narrow = subprocess.run([self.cluster.program("bellwetherctl"), "queue", "billing", *NO_BACKOFF, "--clusterip",
+                                 leader.address, "--token", access.token_file("team", f"read={self.name}")],
+                                capture_output=True, env={}, check=False)
+        self.assertEqual((0, True), (narrow.returncode, b"gets no dead letters" in narrow.stderr), narrow)
         stranger = self.start_worker(follower, "true", "--token", access.token_file("stranger", "read=other"))
         self.assertEqual(1, stranger.wait(DEADLINE_S))
         refused = subprocess.run([self.cluster.program("bellwetherctl"), "redrive", self.name, "--clusterip",

@@ -11,7 +11,7 @@ from kafka_queue_failures_test import STEADY, LevelTest
 from queue_commands_test import NO_BACKOFF, WorkTest
 from small_kafka_transactions import Transactor
 
-KEEP = "share.keep.unfinished"
+KEEP, LETTERS = "share.keep.unfinished", "errors.deadletterqueue.topic.name"
 DELAY = ("--config", "share.delivery.delay.ms=60000")
 
 
@@ -44,6 +44,11 @@ class QueueDefaults(DefaultsTest, SharedClusterTest):
         [group] = self.objects("group", self.name)
         self.assertEqual(({"share.delivery.count.limit": "2", "share.failed.records": "retry",
                            "share.retry.backoff.ms": "0"}, 1), (group["configs"], group["jobs"]["skipped"]))
+
+    def test_queue_gives_dead_letters_to_a_group_of_take_with_another_name(self) -> None:
+        self.request("PUT", f"topics/{self.name}")
+        HttpWorker(self.leader.address, "mailers", self.name).take(wait="0")
+        self.assertEqual("mailers.dead", self.objects("queue", "mailers")[0]["configs"][LETTERS])
 
     def test_age_deletes_only_finished_jobs_and_redriven_letters(self) -> None:
         self.ctl("queue", self.name)

@@ -30,6 +30,20 @@ TEST(ShareGroups, AGroupKeepsItsKindUntilItIsDeleted) {
   EXPECT_EQ(groups.run(command::StoreAssignment{"g", {0, 1, true}, 2}), other_kind);
 }
 
+TEST(ShareGroups, OnlyTheConfigsThatAUserHasChosenOutliveAGroupOfTake) {
+  state::ConsumerGroups groups;
+  const auto rows_after = [&groups](const char* name, const std::string& own) {
+    EXPECT_FALSE(groups.run(ConfigureGroup{name, own + edits_for_http_group(own)}));
+    EXPECT_FALSE(groups.run(CommitOffsets{name, {{one, 1}}, true, as_share}));
+    EXPECT_FALSE(groups.run(command::DeleteGroup{name}));
+    return groups.size();
+  };
+  EXPECT_EQ(rows_after("below the level", ""), 1U);
+  groups.forget_default_configs();
+  EXPECT_EQ(rows_after("defaults", ""), 1U);
+  EXPECT_EQ(rows_after("chosen", "share.retry.backoff.ms=100\n"), 2U);
+}
+
 TEST(ShareGroups, AResetFencesTheWritesOfTheCoordinator) {
   state::ConsumerGroups groups;
   ASSERT_FALSE(groups.run(command::StoreAssignment{"g", {0, 1, true}, 2}));
