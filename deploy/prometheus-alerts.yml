@@ -153,14 +153,17 @@ groups:
         annotations:
           summary: "{{ $value | humanize }} messages of topic {{ $labels.log }} were deleted before group {{ $labels.reader }} read them"
           description: "Lengthen the retention, or add consumers. The alert ends when the group commits a retained offset."
-      # Each attempt may wait for the longest back-off of an hour, and then for an hourly worker. A backlog that shrinks is healthy.
+      # Each attempt may wait for the longest back-off of an hour, and then for an hourly worker. A backlog that shrinks is healthy:
+      # over hours, or steadily since a replay began, which shows within the alert's 15 minutes.
       - alert: BellwetherQueueOldJob
         expr: >
           max by (job, reader, log) (bellwether_queue_oldest_job_seconds > 2 * 3600 * (1 + bellwether_queue_oldest_job_attempts))
           unless min by (job, reader, log) (bellwether_reader_behind_messages)
             < min by (job, reader, log) (min_over_time(bellwether_reader_behind_messages[1h] offset 1h))
+          unless max by (job, reader, log) (max_over_time(bellwether_reader_behind_messages[5m]))
+            < min by (job, reader, log) (min_over_time(bellwether_reader_behind_messages[4m] offset 6m))
           unless on (job, reader) label_replace(bellwether:silenced{kind="stalled-group"}, "reader", "$1", "subject", "(.*)")
-        for: 1m
+        for: 15m
         labels: {severity: warning}
         annotations:
           summary: "A job of topic {{ $labels.log }} has been due for {{ $value | humanizeDuration }}, and share group {{ $labels.reader }} does not catch up"

@@ -175,7 +175,8 @@ void MemberTopics::append(RecordBatch batch, OnBatchAppended done) {
                   .may_make_topic = false,
                   .adds_partition = batch.adds_partition,
                   .transactional_id = batch.transactional_id,
-                  .bearer = batch.bearer});
+                  .bearer = batch.bearer,
+                  .is_dead_letter = batch.is_dead_letter});
 }
 
 void MemberTopics::transact(const txn::Request& request, OnTransacted done) {

@@ -27,6 +27,8 @@ struct AppendTerms {
   std::string_view transactional_id = {};
   // See txn::Request::bearer.
   std::string_view bearer = {};
+  // Dead letters may use a share of the kept space (S5).
+  bool is_dead_letter = false;
 };
 
 }  // namespace bellwether::replication

@@ -185,7 +185,8 @@ void Leader::append(RequestId request, const Group& group, Bytes messages, const
     if (!has_room_for_messages()) return core_.refuse(request, ErrorCode::disk_full);
     if (!is_known || group.sequence > last + 1) return doubt(request, group, terms.client);
   }
-  if (!has_room_for_messages()) return core_.refuse(request, ErrorCode::disk_full);
+  if (!has_room_for_messages() && !take_room_for_letters(terms, group.bytes))
+    return core_.refuse(request, ErrorCode::disk_full);
   // LO5. Commands run behind the open batch, so nothing comes between this and the place of the messages.
   if (terms.lock) {
     const state::Store* tail = core_.tail_store();

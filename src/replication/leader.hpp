@@ -124,6 +124,7 @@ class Leader {
   void append_own(const command::Command& command);
   void append_open_commands();
   bool take_commands(RequestId request, const CommandGroup& group, const Bytes& commands);
+  bool take_room_for_letters(const AppendTerms& terms, std::size_t bytes);
   bool may_use_reserve(std::size_t bytes) const { return core_.room != Room::none && reserve_.has(bytes); }
   bool take_room_for(const EntryContent& change);
   bool has_majority_with(Room needed) const;
@@ -196,6 +197,8 @@ class Leader {
   OpenCommands commands_;
   Compactions compactions_;
   ReserveShare reserve_;
+  // Dead letters have taken this much of the kept space since messages were last accepted.
+  ReserveShare letters_;
   Ticks waits_for_cleaners_until_ = 0;
   ReadRounds reads_;
   PostponedGroups postponed_;

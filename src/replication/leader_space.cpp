@@ -49,10 +49,18 @@ bool Leader::has_room_for_messages() const {
 
 bool Leader::has_kept_space() const { return core_.has_kept_space() && has_majority_with(Room::kept); }
 
+// A job that waits for its dead letter holds back its topic's retention (QU24), which may be all that can free the disk.
+bool Leader::take_room_for_letters(const AppendTerms& terms, std::size_t bytes) {
+  if (!terms.is_dead_letter || !has_kept_space() || !letters_.has(0)) return false;
+  letters_.use(bytes);
+  return true;
+}
+
 // Commands can fill the kept space faster than the cleaners free it. They then wait for a while instead of failing.
 void Leader::follow_space() {
   if (!has_kept_space()) return;
   reserve_.renew();
+  if (has_room_for_messages()) letters_.renew();
   waits_for_cleaners_until_ = has_room_for_messages() ? 0 : core_.now + core_.options.answer_within / 2;
 }
 

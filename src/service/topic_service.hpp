@@ -126,6 +126,8 @@ class TopicService {
     std::uint32_t checksum = 0;
     // append() fills in txn::Request::bearer from the grant.
     std::string bearer = {};
+    // See replication::AppendTerms.
+    bool is_dead_letter = false;
   };
 
   virtual ~TopicService() = default;

@@ -25,7 +25,8 @@ void check_hold(const service::Vitals::Topic& topic, const state::ConsumerGroups
                  ", but keeps all messages of the last " + span_in_words(age_ms) + " for " +
                  (is_for_letters ? "dead letters" : "an unfinished job") + " of the group " + group,
       .advice =
-          "Let workers finish the job, or reject it. If nobody needs the group, remove it. "
+          "Let workers finish the job, or reject it. If nobody needs the group, remove it. If its dead "
+          "letter waits, free some disk space. "
           "To see its jobs:",
       .command = command_on("group", group, "--jobs"),
       .topic = topic.name,

@@ -76,8 +76,9 @@ CASES = {
     "ReaderFallsBehind": gauge('reader_behind_messages{reader="g",log="t"}', rising(100), 5000,
                                silence("stalled-group", "g")),
     "GroupLostMessages": gauge('reader_lost_messages{reader="g",log="t"}', 9, 0, silence("lost-messages", "g")),
-    "QueueOldJob": Case({AGE: rising(60, 3600), ATTEMPTS: 0, LAG: 9},
-                        [{AGE: 0}, {AGE: 3900}, {ATTEMPTS: 1}, {LAG: rising(-1, 100)}, silence("stalled-group", "g")]),
+    "QueueOldJob": Case({AGE: rising(60, 4500), ATTEMPTS: 0, LAG: 9},
+                        [{AGE: 0}, {AGE: 3900}, {ATTEMPTS: 1}, {LAG: rising(-1, 100)},
+                         {AGE: "0x49 90000+0x20", LAG: "0x49 900-10x20"}, silence("stalled-group", "g")]),
     "QueueDeadLetters": gauge('queue_dead_letters_total{reader="g",log="t"}', "0+0x65 1+0x5", "9+0x65 4+0x5",
                               silence("failed-jobs", "g")),
     "QueueSkippedJobs": gauge('queue_skipped_jobs_total{reader="g",log="t"}', "0+0x65 1+0x5", "9+0x65 4+0x5",
@@ -198,8 +199,8 @@ class RunningPrometheus(ClusterTest):
         done = self.cluster.ctl(*words.split())
         self.assertEqual(0, done.returncode, done.stderr)
 
-    @thorough("the alert waits for a minute")
-    def test_a_queue_without_workers_fires_and_one_with_delayed_jobs_does_not(self) -> None:
+    @thorough("it needs three nodes, and several refreshes of the ages")
+    def test_a_queue_without_workers_raises_an_alert_and_one_with_delayed_jobs_does_not(self) -> None:
         if not self.cluster.program(JumpingClock.LIBRARY).exists():
             self.skipTest("no such library beside a sanitizer")
         clocks = []
@@ -221,7 +222,7 @@ class RunningPrometheus(ClusterTest):
         self.see('bellwether_queue_delayed_jobs{reader="delayed"} == 1500')
         # BellwetherReaderFallsBehind needs a lag that grows.
         self.ctl("append --topic delayed job")
-        self.see('ALERTS{alertstate="firing",alertname="BellwetherQueueOldJob",reader="stopped"}')
+        self.see('ALERTS{alertname="BellwetherQueueOldJob",reader="stopped"}')
         self.see('count(bellwether_reader_behind_messages{reader="delayed"} == 0) == 3')
         for label in ("reader", "subject"):
             self.assertEqual([], self.query(f'last_over_time(ALERTS{{{label}="delayed"}}[1h])'))

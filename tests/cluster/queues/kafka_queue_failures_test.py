@@ -7,7 +7,7 @@ import signal
 
 from backup_test import BackupTest
 from case import OLD_PROGRAMS, programs, thorough, with_older_release
-from full_disk_test import SMALL, SmallDisk
+from full_disk_test import LARGE, SMALL, SmallDisk
 from harness import network, packets
 from harness.waiting import until
 from kafka_test import FOR_EVER_MS, STORAGE_ERROR, one_part, part_in
@@ -201,17 +201,20 @@ class QueueRestored(BusyQueueTest, BackupTest):
 
 
 class FullDiskQueueTest(QueueTest):
-    def start_on_small_disk(self) -> None:
+    def start_on_small_disk(self, size: str = SMALL) -> None:
         if os.geteuid() != 0:
             self.skipTest("only root can mount a small file system")
         self.node = self.cluster.new_node()
-        self.disk = SmallDisk(self.node.data, SMALL)
+        self.disk = SmallDisk(self.node.data, size)
         self.addCleanup(self.disk.close)
         self.node.start("--quiet", "--makeMasterOnError", "--clusterip", self.node.address, "--join-timeout", "0.1")
         until(lambda: self.cluster.is_voter(self.node), "the node leads")
 
     def fill_disk(self) -> None:
         self.disk.fill()
+        self.append_until_refused()
+
+    def append_until_refused(self) -> None:
         for size in (1_000_000, 30_000, 1):
             body = packets.pack([bytes(size)])
             until(lambda body=body: self.node.ask({"type": "append", "count": 1}, body).get("code") == "disk-full",
@@ -236,6 +239,17 @@ class QueueWithoutSpace(FullDiskQueueTest):
         self.assertEqual((1, []), (self.described("start"), self.dead_letters()))
         self.disk.free()
         self.wait_for_start(3, worker)
+        self.assertEqual(["rejected"], self.dead_letters())
+
+    def test_a_dead_letter_is_written_when_messages_have_filled_the_disk(self) -> None:
+        """The failed job would hold back the retention that frees the disk."""
+        self.start_on_small_disk(LARGE)
+        worker = self.create_queue()
+        self.enable_dead_letters()
+        self.produce(b"rejected")
+        self.append_until_refused()
+        self.assertEqual(0, worker.acknowledge(worker.take(1), REJECT))
+        self.wait_for_start(1, worker)
         self.assertEqual(["rejected"], self.dead_letters())
 
     def take_two_of_three(self) -> tuple[Worker, Job]:

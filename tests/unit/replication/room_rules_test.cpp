@@ -282,6 +282,34 @@ TEST(RoomRules, TheKeptSpaceTakesEverythingButMessages) {
   EXPECT_TRUE(r.changes(ChangeLogRequest::Action::make, "returns"));
 }
 
+// A failed job holds back its topic's retention, so without its letter the disk would stay full.
+TEST(RoomRules, DeadLettersGetAShareOfTheKeptSpace) {
+  ReignWithTopic r;
+  std::uint64_t request = 9'000;
+  const auto letters_taken = [&] {
+    const std::string letter(ReserveShare::bytes_max / 8, 'x');
+    const Index before = r.table.replica->last();
+    for (int count = 0; count < 12; ++count) {
+      r.table.step([&](Replica& replica) {
+        replica.append(RequestId{++request}, {.count = 1, .bytes = static_cast<std::uint32_t>(letter.size())},
+                       Bytes::of(letter), {.is_dead_letter = true});
+        replica.seal();
+      });
+    }
+    return r.table.replica->last() - before;
+  };
+  be(r.table, Room::low);
+  EXPECT_EQ(letters_taken(), 0U);
+  be(r.table, Room::kept);
+  EXPECT_EQ(letters_taken(), 8U);
+  EXPECT_TRUE(r.commits());
+  EXPECT_EQ(letters_taken(), 0U);
+  be(r.table, Room::enough);
+  EXPECT_TRUE(r.commits());
+  be(r.table, Room::kept);
+  EXPECT_EQ(letters_taken(), 8U);
+}
+
 TEST(RoomRules, ConsumerGroupsGetOnlyAShareOfTheReserveOfFullFollowers) {
   ReignWithTopic r;
   r.round({n1, n2});

@@ -180,8 +180,11 @@ class DeadLetters : public std::enable_shared_from_this<DeadLetters> {
       return topics_.wait_for_capacity(batch_.bytes.size(), then(&DeadLetters::append),
                                        [weak = weak_from_this()] { return weak.expired(); });
     topics_.append(
-        service::TopicService::RecordBatch{order_.settings.dead_letter_topic, target_partition_,
-                                           static_cast<std::uint32_t>(batch_.result.count), batch_.bytes},
+        service::TopicService::RecordBatch{.topic = order_.settings.dead_letter_topic,
+                                           .partition = target_partition_,
+                                           .count = static_cast<std::uint32_t>(batch_.result.count),
+                                           .bytes = batch_.bytes,
+                                           .is_dead_letter = true},
         service::own_work, then(&DeadLetters::on_appended));
   }
 

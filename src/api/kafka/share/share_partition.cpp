@@ -150,13 +150,27 @@ void SharePartition::check_invariants() const {
 
 // ---- deliveries
 
+// Otherwise the oldest record goes first, so a few jobs that fail without end would take all the workers' time.
+void SharePartition::plan_repeats(Offset end) {
+  first_repeat_ = 0;
+  if (next_repeat_ == 0) return;
+  end = std::min(end, delivery_limit());
+  bool has_others = end > end_;
+  for (const Slot& slot : slots_) {
+    if (slot.offset >= end || !slot.is_available()) continue;
+    has_others = has_others || !is_repeat(slot);
+    if (is_repeat(slot) && slot.offset >= next_repeat_) first_repeat_ = next_repeat_;
+  }
+  if (was_repeat_last_ && has_others) first_repeat_ = UINT64_MAX;
+}
+
 SharePartition::Available SharePartition::available(Offset end, std::uint32_t wanted) const {
   end = std::min(end, delivery_limit());
-  const auto oldest = std::ranges::find_if(slots_, &Slot::is_available);
+  const auto oldest = std::ranges::find_if(slots_, [this](const Slot& slot) { return has_turn(slot); });
   Available found{oldest == slots_.end() ? end_ : oldest->offset};
   end = std::min(end, found.first + share_window_max);
   for (auto slot = oldest; slot != slots_.end() && slot->offset < end; ++slot) {
-    if (slot->is_available() && ++found.count <= wanted)
+    if (has_turn(*slot) && ++found.count <= wanted)
       found.stretch = static_cast<std::uint32_t>(slot->offset - found.first + 1);
   }
   if (end <= end_) return found;
@@ -204,7 +218,7 @@ void SharePartition::lock(Offset first, Offset next, Delivery& delivery,
     const Offset offset = is_fresh ? std::max(first, end_) : slots_[at].offset;
     if (offset >= end) break;
     const Slot& found = is_fresh ? fresh : slots_[at];
-    if (!found.is_available()) continue;
+    if (!has_turn(found)) continue;
     const auto own_company = company_max(found, next - first);
     if (delivery.records == 0) company = own_company;
     if ((delivery.records == 0 && !admit_first(found, company.has_value(), delivery)) ||
@@ -216,6 +230,8 @@ void SharePartition::lock(Offset first, Offset next, Delivery& delivery,
     Slot& slot = is_fresh ? reach(offset) : slots_[at];
     if (is_fresh) at = slots_.size() - 1;
     hold(slot, delivery.lock, company.has_value());
+    was_repeat_last_ = is_repeat(slot);
+    if (was_repeat_last_) next_repeat_ = offset + 1;
     ++delivery.records;
     const auto shown = static_cast<std::int64_t>(offset);
     const auto count = static_cast<std::int16_t>(slot.attempts + 1);
@@ -376,8 +392,13 @@ void SharePartition::retry(Slot& slot, std::uint8_t attempts, std::optional<std:
 // The record has failed, and gets no dead letter. In a group that retries, its last attempt does not count (QU23).
 void SharePartition::skip_failed(Slot& slot, state::ShareRecord failure,
                                  std::optional<std::uint32_t> delay_ms) {
-  if (settings_.retries_failed && failure.state == State::exhausted)
-    return retry(slot, static_cast<std::uint8_t>(failure.attempts - 1), delay_ms);
+  if (settings_.retries_failed && failure.state == State::exhausted) {
+    // Without a back-off, the repeats would keep a worker and the log busy for ever.
+    constexpr std::uint32_t repeat_backoff_ms_min = 1'000;
+    const auto attempts = static_cast<std::uint8_t>(failure.attempts - 1);
+    return retry(slot, attempts,
+                 delay_ms.value_or(std::max(settings_.backoff_after(attempts), repeat_backoff_ms_min)));
+  }
   set(slot, {State::done});
   ++totals_.skipped;
   last_skipped_ = slot.offset;

@@ -78,6 +78,8 @@ class SharePartition {
   SharePartition(const ShareSettings& settings, LockLedger& ledger, Offset start, std::string_view metadata,
                  std::uint64_t waited_ms = 0);
 
+  // Decides which repeated last attempts the next delivery passes over, if the partition ends at `end` (QU23).
+  void plan_repeats(Offset end);
   // Returns what one read can deliver if the partition ends at `end`. A read spans at most share_window_max offsets.
   Available available(Offset end, std::uint32_t wanted = share_window_max) const;
   // Returns the offset from which on the window allows no delivery at present (QU17).
@@ -156,6 +158,12 @@ class SharePartition {
   Slot& reach(Offset offset);
   // Extends the delivered range up to this offset with done records, as far as the window allows.
   void pass_over(Offset end);
+  bool is_repeat(const Slot& slot) const {
+    return settings_.retries_failed && slot.attempts + 1 >= settings_.attempts;
+  }
+  bool has_turn(const Slot& slot) const {
+    return slot.is_available() && (slot.offset >= first_repeat_ || !is_repeat(slot));
+  }
   std::uint32_t weight() const;
   std::optional<std::uint32_t> company_max(const Slot& slot, Offset batch_size) const;
   Code check(std::span<const AcknowledgementBatch> batches, LockOwner owner) const;
@@ -185,6 +193,10 @@ class SharePartition {
   state::ShareTotals totals_;
   Offset deleted_end_ = 0;
   Offset last_skipped_ = 0;
+  // The next delivery has no repeat before the first offset, and the last repeat lay just before the second.
+  Offset first_repeat_ = 0;
+  Offset next_repeat_ = 0;
+  bool was_repeat_last_ = false;
   state::LockCount locked_;
   std::uint32_t overruns_ = 0;
   // No lock expires and no back-off ends before this time.

@@ -151,8 +151,9 @@ SharePartition::Available ShareQueue::examine(Loaded& partition, std::uint32_t w
   const bool may_grow = window_records_ < limits::share_group_window_records_max &&
                         environment_.share_window_records < limits::share_window_records_max;
   if (!may_grow || rests) swept_.insert(id);
-  const auto available =
-      partition.records.available(may_grow ? end : std::min(end, partition.records.window_end()), wanted);
+  const Offset allowed_end = may_grow ? end : std::min(end, partition.records.window_end());
+  partition.records.plan_repeats(allowed_end);
+  const auto available = partition.records.available(allowed_end, wanted);
   if (available.count == 0 && !rests && end < limit) {
     partition.growth =
         host_.when_grown(stored_.name(), {.partition = id, .offset = end, .isolation = isolation()},

@@ -1,6 +1,7 @@
 // The rules of one partition in a share group (docs/internals/share-groups.md).
 #include "api/kafka/share/share_partition.hpp"
 
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <random>
@@ -119,16 +120,39 @@ TEST_F(SharePartitionRules, AGroupThatRetriesDropsOnlyRejectedRecords) {
   settings.attempts = 2;
   EXPECT_EQ(deliver({0, 2}), "0-1#1");
   acknowledge(1, 1, reject);
-  for (const char* letters : {"", "", "missing"}) {
-    crash();
-    EXPECT_EQ(deliver({0, 2}), "0-0#2");
-    settings.dead_letter_topic = letters;
-  }
+  crash();
+  EXPECT_EQ(deliver({0, 2}), "0-0#2");
+  crash();
+  partition.expire(0);
+  partition.expire(999);
+  EXPECT_EQ(deliver({0, 2}), "") << "a repeat waits even without a back-off";
+  partition.expire(1'000);
+  EXPECT_EQ(deliver({0, 2}), "0-0#2");
+  settings.dead_letter_topic = "missing";
   crash();
   partition.finish_failed(partition.failed(), false);
   store();
+  partition.expire(1'000);
+  partition.expire(2'000);
   EXPECT_EQ(deliver({0, 2}), "0-0#2") << "the record has got no letter";
   EXPECT_EQ(partition.totals(), (state::ShareTotals{.skipped = 1}));
+}
+
+TEST_F(SharePartitionRules, RepeatsTakeTurnsWithEachOtherAndWithNewRecords) {
+  settings.retries_failed = true;
+  settings.attempts = 2;
+  deliver({0, 3});
+  crash();
+  std::string order;
+  for (int count = 0; count < 8; ++count) {
+    partition.plan_repeats(5);
+    const Offset offset = partition.available(5).first;
+    EXPECT_THAT(deliver({0, 5}, {by_http, 1, false}), testing::StartsWith(std::to_string(offset)));
+    order += std::to_string(offset);
+    partition.settle(offset, offset < 3 ? release : accept, by_http, 0);
+    store();
+  }
+  EXPECT_EQ(order, "03142012");
 }
 
 TEST_F(SharePartitionRules, ALoadedRecordWaitsOnlyForTheRestOfItsBackOff) {
