@@ -135,7 +135,7 @@ class QueueDefaultsInAnUpgrade(DefaultsTest, LevelTest):
 
 
 class QueueDefaultsHistory(DefaultsTest):
-    """Each committed job is accepted, rejected or a dead letter in the end, and no finished or aborted job is delivered.
+    """Each committed job is accepted or rejected in the end, and no finished or aborted job is delivered.
 
     BELLWETHER_SEED chooses another history. The unit test ShareDefaults has many more, and longer ones.
     """
@@ -153,7 +153,8 @@ class QueueDefaultsHistory(DefaultsTest):
         for commits in self.random.choices((True, False), k=3):
             values = [f"job {self.jobs + number}" for number in range(self.random.randint(1, 4))]
             self.jobs += len(values)
-            self.assertEqual([0, 0], [producer.produce(name, [value.encode() for value in values]), producer.end(commits)])
+            self.assertEqual(0, producer.produce(name, [value.encode() for value in values]))
+            self.assertEqual(0, producer.end(commits))
             self.unfinished[name].update(values if commits else ())
 
     def serve(self, name: str, verdicts: tuple[str, ...], count: int) -> None:
@@ -174,7 +175,8 @@ class QueueDefaultsHistory(DefaultsTest):
 
     def restore(self, name: str) -> None:
         backup = f"{self.enterContext(tempfile.TemporaryDirectory())}/backup"
-        for command in (("backup", backup), ("topic", name, "--remove", "--yes"), ("restore", backup, "--topic", name)):
+        for command in (("backup", backup), ("topic", name, "--remove", "--yes"),
+                        ("restore", backup, "--topic", name)):
             done = self.cluster.ctl(*command)
             self.assertEqual(0, done.returncode, done)
 

@@ -177,10 +177,11 @@ class History final : public ShareHost {
 
   void empty_partition(PartitionId id) {
     end_transaction(id);
-    auto& [records, first] = logs_.at(id);
-    for (; first < records.size(); ++first) {
-      if (records[first].fate == Fate::pending) records[first].fate = Fate::deleted;
+    Log& log = logs_.at(id);
+    for (Record& record : log.records) {
+      if (record.fate == Fate::pending) record.fate = Fate::deleted;
     }
+    log.first = log.records.size();
   }
 
   // The topic is backed up, removed and restored, as by `restore --topic`. Its messages get new offsets and times.
