@@ -395,6 +395,7 @@ TEST_F(RetentionRunnerTest, TheLeaderTrimsWhatIsOlderThanTheRetentionAndNothingE
 }
 
 TEST_F(RetentionRunnerTest, AgeDeletesNoUnfinishedJobOfATopicThatKeepsThem) {
+  model_.add(RaiseLevel{state::kept_jobs_level});
   model_.add(SetLog{"orders", 3, 5'000, "share.keep.unfinished=true\n"});
   model_.time_ms = 10'000;
   model_.add_groups({{.part = 1, .count = 5}, {.part = 2, .count = 5}, {.part = 3, .count = 5}});
@@ -406,7 +407,7 @@ TEST_F(RetentionRunnerTest, AgeDeletesNoUnfinishedJobOfATopicThatKeepsThem) {
   commit("mailers", 1, 2, true);
   commit("mailers", 2, 5, true);
   commit("billing", 2, 1, false);
-  look(20'000);
+  look(20'001);
   ASSERT_EQ(topics_.trims.size(), 1u);
   EXPECT_EQ(topics_.trims[0].firsts, (std::vector<Offset>{2, 5, 0}))
       << "all jobs of the third partition wait";
