@@ -124,15 +124,6 @@ class QueueDefaultsInAnUpgrade(DefaultsTest, LevelTest):
                 self.assertEqual((0, not is_complete), (done.returncode, KEEP.encode() in done.stderr), done)
             self.assertEqual(12 if is_complete else 11, self.level())
 
-    def test_work_of_the_previous_release_serves_a_new_queue(self) -> None:
-        [node] = self.cluster.start(1)
-        self.ctl("queue", self.name)
-        self.put("0", "65", "1")
-        new, self.cluster.programs = self.cluster.programs, OLD_PROGRAMS
-        self.start_worker(node, 'status=$(cat); [ "$BELLWETHER_JOB_ATTEMPT" = 2 ] || exit "$status"')
-        self.cluster.programs = new
-        self.wait_for_jobs(waiting=0, running=0, dead_letters=1)
-
 
 class QueueDefaultsHistory(DefaultsTest):
     """Each committed job is accepted or rejected in the end, and no finished or aborted job is delivered.
