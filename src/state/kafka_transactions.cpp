@@ -168,15 +168,13 @@ bool Transactions::run(const txn::Clock& clock, const Scope& /*scope*/) {
 }
 
 void Transactions::hold(const AddedPartition& added, Partition& partition) {
-  holds_.put(added);
+  holds_.put({added.partition, added.first}, added.producer);
   partition.held_from = std::min(added.first, partition.held_from.value_or(added.first));
 }
 
 // Returns false if the transaction did not hold the partition back. `partition` is null if its topic was deleted.
 bool Transactions::release(const AddedPartition& added, Partition* partition) {
-  const std::size_t holds_before = holds_.size();
-  holds_.erase(ByFirstOffset::key_of(added));
-  if (holds_.size() == holds_before) return false;
+  if (!holds_.erase({added.partition, added.first})) return false;
   if (partition == nullptr) return true;
   partition->held_from.reset();
   visit_holders(added.partition, [partition](std::uint64_t /*producer*/, Offset first) {
@@ -222,10 +220,7 @@ void Transactions::visit_open(const std::function<bool(const OpenTransaction&)>&
 
 void Transactions::visit_holders(PartitionId partition,
                                  const std::function<bool(std::uint64_t, Offset)>& visit) const {
-  const ByFirstOffset::Key first{partition, 0};
-  holds_.visit({.first = &first}, [&](const AddedPartition& held) {
-    return held.partition == partition && visit(held.producer, held.first);
-  });
+  holds_.visit(partition, visit);
 }
 
 }  // namespace bellwether::state

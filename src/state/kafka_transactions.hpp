@@ -18,6 +18,7 @@
 #include "protocol/entry.hpp"
 #include "state/batch_numbers.hpp"
 #include "state/eviction.hpp"
+#include "state/partition_holds.hpp"
 #include "state/producers.hpp"
 #include "state/topics.hpp"
 #include "state/tree.hpp"
@@ -162,14 +163,6 @@ class Transactions {
     static Summary summary_of(const Item& item) { return item.partitions->size(); }
     static Summary join(Summary left, Summary right) { return left + right; }
   };
-  struct ByFirstOffset {
-    using Item = AddedPartition;
-    using Key = std::pair<PartitionId, Offset>;
-    struct Summary {};
-    static Key key_of(const Item& added) { return {added.partition, added.first}; }
-    static Summary summary_of(const Item& /*added*/) { return {}; }
-    static Summary join(Summary /*left*/, Summary /*right*/) { return {}; }
-  };
 
   bool run(const txn::SetEpoch& set, const Scope& scope);
   bool run(const txn::Add& add, const Scope& scope);
@@ -190,8 +183,8 @@ class Transactions {
   Tree<IdOrder> ids_;
   Tree<OpenOrder> open_;
   Tree<ByProducer> added_;
-  // These partitions have records and no marker yet. Only `added_` has their current `end`.
-  Tree<ByFirstOffset> holds_;
+  // These partitions have records and no marker yet.
+  PartitionHolds holds_;
 };
 
 }  // namespace bellwether::state

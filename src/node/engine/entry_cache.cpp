@@ -56,9 +56,11 @@ void EntryCache::on_decided(Index index, Offset offset) {
 
 void EntryCache::list_batch(Index index, const Group& group) {
   PartEntries& list = parts_[txn::partition_of(group.part)];
-  if (const auto* few = std::get_if<std::vector<PartEntry>>(&list);
-      few && few->size() == entries_in_vector_max)
-    list = std::deque(few->begin(), few->end());
+  if (auto* few = std::get_if<std::vector<PartEntry>>(&list)) {
+    // A transaction's marker follows its batch, and thousands of lists would then grow in one step (TX17).
+    few->reserve(2);
+    if (few->size() == entries_in_vector_max) list = std::deque(few->begin(), few->end());
+  }
   const auto add = [&](auto& entries) {
     if (entries.empty() || entries.back().index != index)
       entries.push_back({index, group.offset, 0, entries.empty() ? 0 : entries.back().aborts_end});
