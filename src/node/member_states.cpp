@@ -1,6 +1,7 @@
 #include "node/member_states.hpp"
 
 #include "base/version.hpp"
+#include "replication/stability.hpp"
 
 namespace bellwether::node {
 namespace {
@@ -74,7 +75,9 @@ void MemberStates::observe_others(const replication::Replica& replica, Time now)
   others_observed_at_ = now;
   committed_by_others_ = 0;
   for (auto& [id, member] : members_) {
-    if (id == self_ || member.has_stopped || !replica.peer(id).answered) {
+    const replication::PeerView view = replica.peer(id);
+    member.is_silent = view.silent_rounds >= replication::Stability::failure_heartbeats_min;
+    if (id == self_ || member.has_stopped || !view.answered) {
       member.in_sync.on_silence();
       continue;
     }
@@ -127,12 +130,17 @@ bool MemberStates::takes_consumers(NodeId member) const {
 
 service::TopicService::MemberState MemberStates::of(NodeId member) const {
   const auto found = members_.find(member);
-  if (found == members_.end()) return {.is_in_sync = false};
+  if (found == members_.end()) return {.is_in_sync = false, .has_failed = true};
   const Member& known = found->second;
   const bool is_in_sync =
       member == self_ ? own_state() == service::SyncState::in_sync : known.in_sync.holds();
-  return {is_in_sync, known.has_stopped, known.outside_address,
-          known.rack, known.reached_at,  is_in_sync && takes_consumers(member)};
+  return {.is_in_sync = is_in_sync,
+          .has_stopped = known.has_stopped,
+          .outside_address = known.outside_address,
+          .rack = known.rack,
+          .reached_at = known.reached_at,
+          .takes_consumers = is_in_sync && takes_consumers(member),
+          .has_failed = known.is_silent || is_down_(member)};
 }
 
 }  // namespace bellwether::node

@@ -56,6 +56,7 @@ class MemberStates {
     InSync in_sync;
     bool has_stopped = false;
     bool is_in_doubt = false;
+    bool is_silent = false;
     std::string outside_address;
     std::string rack;
     std::string reached_at;

@@ -101,6 +101,8 @@ class TopicService {
     std::string reached_at = {};
     // The member is near, keeps up, and has no slow uplink, so it can relieve the leader of consumers (KA20).
     bool takes_consumers = false;
+    // The member refuses connections, has missed more than a few heartbeats, or has not connected to this node yet.
+    bool has_failed = false;
   };
 
   struct Spreading {

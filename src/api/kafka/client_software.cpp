@@ -39,7 +39,8 @@ ClientSoftware ClientSoftware::named(std::string_view name, std::string_view ver
   if (name == "apache-kafka-java")
     return {.returns_from_follower = release >= first_returning_java,
             .needs_listed_replica = true,
-            .keeps_connection_to_moved_broker = true};
+            .keeps_connection_to_moved_broker = true,
+            .waits_for_listed_brokers = true};
   // Bindings replace the library's name with their own.
   if (!name.ends_with("rdkafka") && !name.starts_with("confluent-kafka") &&
       version.find(librdkafka_prefix) == std::string_view::npos)

@@ -21,6 +21,8 @@ struct ClientSoftware {
   bool needs_listed_replica = false;
   // The client keeps its connection to a broker when Metadata gives that broker another address (KA2).
   bool keeps_connection_to_moved_broker = false;
+  // The client waits for a dead broker that is listed: as its share worker's leader, or to list the groups (KA2).
+  bool waits_for_listed_brokers = false;
 
   static ClientSoftware named(std::string_view name, std::string_view version);
 };

@@ -69,9 +69,10 @@ struct ListedBroker {
 };
 
 bool is_broker(const MemberStatus& member, const service::TopicService::MemberState& state,
-               const service::TopicService::Leadership& leadership) {
+               const service::TopicService::Leadership& leadership, const ClientSoftware& software) {
   if (state.has_stopped) return false;
   if (leadership.leader == nobody) return member.id != leadership.self;
+  if (software.waits_for_listed_brokers && state.has_failed) return false;
   return member.reachable || member.unreachable_ms < limits::silent_broker_ms;
 }
 
@@ -129,11 +130,13 @@ ClusterView view_of(const RequestContext& context) {
     if (leads) view.leader = broker;
     // A member tells its outside address only when it connects, and a client would keep the inside one for minutes.
     const bool lacks_address = is_outside && state.outside_address.empty() && !state.is_in_sync;
-    if (leads || (is_broker(member, state, leadership) && !lacks_address) || status.members.size() == 1)
-      view.brokers.push_back(broker);
+    const bool is_listed = is_broker(member, state, leadership, context.client().software);
+    if (leads || (is_listed && !lacks_address) || status.members.size() == 1) view.brokers.push_back(broker);
     if (!member.vote && !leads) continue;
     replica_nodes.insert(leads ? replica_nodes.begin() : replica_nodes.end(), broker.node_id);
-    if (!leads && (!member.reachable || state.has_stopped)) {
+    // A member that refuses connections counts as reachable until the round ends, but an unlisted one is not in sync.
+    const bool is_dropped = !is_listed && leadership.leader != nobody;
+    if (!leads && (!member.reachable || state.has_stopped || is_dropped)) {
       offline_replicas.push_back(broker.node_id);
     } else if (leads || state.is_in_sync) {
       isr_nodes.push_back(broker.node_id);

@@ -39,8 +39,8 @@ struct Replicas {
 struct ClusterView {
   std::string cluster_id;
   // A node is omitted after a clean shutdown or, while there is a leader, after limits::silent_broker_ms of
-  // silence. A node that knows no leader omits itself unless it is alone, so that clients do not keep asking
-  // an isolated node.
+  // silence. For Java it is omitted as soon as it has failed. A node that knows no leader omits itself unless it is
+  // alone, so that clients do not keep asking an isolated node.
   std::vector<Broker> brokers;
   // The leader is the controller, the leader of every partition and the coordinator of every group.
   Broker leader;

@@ -19,6 +19,7 @@
 #include "api/kafka/client_software.hpp"
 #include "api/kafka/connection_note.hpp"
 #include "api/kafka/fenced_groups.hpp"
+#include "api/kafka/last_static_join.hpp"
 #include "api/kafka/refused_batches.hpp"
 #include "api/kafka/wire.hpp"
 #include "base/bytes.hpp"
@@ -75,6 +76,7 @@ struct Client {
   // At these times the client has last committed offsets for groups of which it is no member.
   std::map<std::string, std::chrono::steady_clock::time_point> commits_from_outside;
   FencedGroups fenced_groups;
+  LastStaticJoin last_static_join;
 
   // The first ShareFetch or ShareAcknowledge creates this state, and `on_closed` ends its sessions (QU9).
   std::shared_ptr<ShareWorker> worker;

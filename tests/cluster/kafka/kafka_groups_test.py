@@ -20,7 +20,7 @@ from small_kafka_groups import (DELETE_GROUPS, DESCRIBE_GROUPS, FIND_COORDINATOR
 
 NO_LOG, TEXT_TOO_LARGE, NOT_COORDINATOR, ILLEGAL_GENERATION, INVALID_GROUP, UNKNOWN_MEMBER = 3, 12, 16, 22, 24, 25
 INVALID_TIMEOUT, REBALANCING, NON_EMPTY, NO_GROUP, SUBSCRIBED = 26, 27, 68, 69, 86
-LOG_FORBIDDEN, GROUP_FORBIDDEN = 29, 30
+LOG_FORBIDDEN, GROUP_FORBIDDEN, FENCED_INSTANCE = 29, 30, 82
 
 
 class KafkaGroups(SharedClusterTest):
@@ -86,6 +86,32 @@ class KafkaGroups(SharedClusterTest):
         second.kafka.close()
         until(lambda: len(first.kafka.ask(DESCRIBE_GROUPS, 5, groups=["closing"])["groups"][0]["members"]) == 1,
               "the second member is gone")
+
+    def test_static_member_is_fenced_by_a_twin_but_not_by_its_own_new_id(self) -> None:
+        """librdkafka joined again after its session had timed out, and then sent a commit that had been waiting."""
+        def static(kafka: Connection) -> Member:
+            member = Member(kafka, "static", ["orders"], instance="pod-0")
+            member.begin_to_join()
+            member.joined()
+            member.name["instance"] = "pod-0"
+            self.assertEqual(0, member.sync()["error"])
+            return member
+
+        def errors(member: Member, offset: int) -> list[int]:
+            committed = commit(member.kafka, log="orders", offset=offset, **member.name)
+            return [committed, member.heartbeat(), member.sync()["error"]]
+        former = static(self.connect())
+        current = static(former.kafka)
+        self.assertEqual([0] * 3, errors(current, 2))
+        self.assertEqual([ILLEGAL_GENERATION] * 3, errors(former, 1))
+        self.assertEqual(0, current.heartbeat())
+        twin = static(self.connect())
+        self.assertEqual([FENCED_INSTANCE] * 3, errors(current, 3))
+        self.assertEqual({("orders", 0): 2}, places(twin.kafka, "static"))
+        # Twins that share a connection through a proxy are told apart when the older one joins again.
+        static(twin.kafka)
+        twin.begin_to_join()
+        self.assertEqual(FENCED_INSTANCE, twin.kafka.receive()["error"])
 
     def test_offset_and_its_text_come_back_in_every_version(self) -> None:
         kafka, text = self.connect(), "t" * 4096

@@ -6,10 +6,12 @@ import threading
 from concurrent.futures import ThreadPoolExecutor
 
 import small_kafka
+from harness.cluster import Node
 from harness.curl import curl
 from harness.waiting import until
 from kafka_test import Client, WithClients, one_part, part_in
 from small_kafka import API_VERSIONS, METADATA, PRODUCE, batch
+from small_kafka_admin import DESCRIBE_CLUSTER
 
 
 class KafkaAtBusyLeader(WithClients):
@@ -110,6 +112,43 @@ class KafkaMembers(WithClients):
             return len(ids) == 2
         for client in map(self.connect, self.cluster.running()):
             until(lambda: lists_the_survivors(client), "both survivors are brokers")
+
+    def java(self, node: Node) -> Client:
+        client = self.connect(node, "messages")
+        client.ask(API_VERSIONS, 3, software="apache-kafka-java")
+        return client
+
+    def test_java_is_not_told_of_a_member_that_refuses_connections(self) -> None:
+        """Its share workers paused for as long as a dead leader was listed, and `listGroups` failed."""
+        # Ten of these heartbeats take longer than other clients are told of a silent member.
+        self.cluster.flags += ["--heartbeat", "1500"]
+        self.cluster.start(3)
+        leader = self.cluster.wait_until_whole(3)
+        dead, follower = (node for node in self.cluster.nodes if node is not leader)
+        dead.kill()
+        for node in (leader, follower):
+            java = self.java(node)
+            until(lambda: len(self.brokers(java)) == 2, "Java is told of the survivors")
+            self.assertEqual(3, len(self.brokers(self.connect(node))))
+            self.assertEqual(2, len(java.ask(DESCRIBE_CLUSTER, 0)["brokers"]))
+            [part] = java.describe()["parts"]
+            self.assertEqual((3, [dead.id]), (len(part["replicas"]), part["offline"]))
+        dead.start()
+        until(lambda: len(self.brokers(java)) == 3, "the member is listed again")
+
+    def test_java_is_told_of_a_silent_member_until_it_has_missed_several_heartbeats(self) -> None:
+        self.cluster.flags += ["--heartbeat", "300"]
+        self.cluster.start(3)
+        leader = self.cluster.wait_until_whole(3)
+        frozen = next(node for node in self.cluster.nodes if node is not leader)
+        java = self.java(leader)
+        frozen.signal(signal.SIGSTOP)
+        until(lambda: frozen.id in java.describe()["parts"][0]["offline"], "the member has missed a heartbeat")
+        self.assertEqual(3, len(self.brokers(java)))
+        until(lambda: len(self.brokers(java)) == 2, "Java is told of the others")
+        self.assertEqual(3, len(self.brokers(self.connect(leader))))
+        frozen.signal(signal.SIGCONT)
+        until(lambda: len(self.brokers(java)) == 3, "the member is listed again")
 
     def test_clients_outside_are_told_the_second_address_of_each_member(self) -> None:
         first = self.cluster.add_node("--advertise-outside", "gate:9001")

@@ -116,13 +116,18 @@ template <typename Response, typename Request>
 PendingResponse<Response> pending_response(const ContextPtr& context, const Request& request,
                                            const Coordinator& coordinator,
                                            std::function<void(Response)> respond = {}) {
-  auto note_and_respond = [context, group_id = request.group_id, member_id = request.member.member_id,
+  auto note_and_respond = [context, sender = sender_of(request),
                            is_restored = coordinator.is_of_restored_cluster(),
                            respond = std::move(respond)](Response response) {
     FencedGroups& fenced = context->client().fenced_groups;
-    if (is_restored) fenced.on_response(group_id, member_id, response.error_code);
-    if (std::is_same_v<Response, JoinGroupResponse> && response.error_code == Code::none)
-      fenced.release(group_id);
+    LastStaticJoin& last_join = context->client().last_static_join;
+    if (is_restored) fenced.on_response(sender.group_id, sender.member_id, response.error_code);
+    if constexpr (std::is_same_v<Response, JoinGroupResponse>) {
+      if (response.error_code == Code::none) fenced.release(sender.group_id);
+      last_join.on_response(sender, response.error_code, response.member_id);
+    } else {
+      response.error_code = last_join.error_for(sender, response.error_code);
+    }
     respond ? respond(std::move(response)) : context->respond(std::move(response));
   };
   return {std::move(note_and_respond), [context] { return context->is_gone(); }};
@@ -228,7 +233,8 @@ void heartbeat(const RuntimePtr& runtime, const ContextPtr& context, HeartbeatRe
     const Code result = coordinator->heartbeat(group_store, request);
     if (coordinator->is_of_restored_cluster())
       context->client().fenced_groups.on_response(request.group_id, request.member.member_id, result);
-    context->respond(HeartbeatResponse{result});
+    context->respond(
+        HeartbeatResponse{context->client().last_static_join.error_for(sender_of(request), result)});
   });
 }
 

@@ -68,6 +68,11 @@ void remove_duplicates(std::vector<std::string_view>& group_ids);
 // Translates the failure of a store command into Kafka's error code.
 Code group_code_of(const ErrorAnswer& error);
 
+template <typename Request>
+LastStaticJoin::Sender sender_of(const Request& request) {
+  return {request.group_id, request.member.group_instance_id, request.member.member_id};
+}
+
 // Returns nullopt if the request identifies the topic by its name.
 template <typename Topic>
 std::optional<Uuid> requested_id_of(const Topic& requested) {

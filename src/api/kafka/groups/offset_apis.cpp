@@ -328,7 +328,9 @@ void commit_offsets(const RuntimePtr& runtime, const ContextPtr& context,
       const auto fence = admit(*request, *coordinator, groups);
       if (!fence) {
         note_refusal(context, *request, fence.error(), coordinator->is_of_restored_cluster());
-        return refuse_commit(context, request, fence.error());
+        return refuse_commit(
+            context, request,
+            context->client().last_static_join.error_for(sender_of(*request), fence.error()));
       }
       Committer committer;
       if (const auto* classic =
