@@ -17,7 +17,7 @@ bellwether_layer(storage
     files/side_file.cpp files/staged_file.cpp
     format/batch_encoder.cpp format/log_format.cpp format/segment_format.cpp format/timestamp_index.cpp
     reading/archive_read.cpp reading/entry_reader.cpp reading/batch_picker.cpp reading/partition_finder.cpp reading/partition_reader.cpp
-    reading/reader_pool.cpp reading/record_reader.cpp reading/segment_files.cpp reading/segment_indexes.cpp
+    reading/read_plan.cpp reading/reader_pool.cpp reading/record_reader.cpp reading/segment_files.cpp reading/segment_indexes.cpp
     reading/segment_repairs.cpp reading/timestamp_skips.cpp
     recovery/doubt.cpp recovery/forced_reset.cpp recovery/inspection.cpp recovery/log_end.cpp recovery/log_opening.cpp
     recovery/recovery.cpp recovery/recovery_after_damage.cpp recovery/salvage.cpp recovery/unplaced_entries.cpp recovery/vouching.cpp

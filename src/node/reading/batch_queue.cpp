@@ -163,6 +163,7 @@ std::uint32_t BatchQueue::add_unpacked(Piece& piece, MessageForms forms) {
 
 void BatchQueue::pop() {
   bytes_ -= items_.front().batch.bytes.size();
+  taken_bytes_ = items_.size() == 1 ? 0 : taken_bytes_ + items_.front().batch.bytes.size();
   items_.pop_front();
   walked_ = 0;
   position_ = 0;

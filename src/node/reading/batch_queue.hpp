@@ -43,6 +43,8 @@ class BatchQueue {
     unpacked_ = std::move(messages);
     is_shared_ = has_unpacked();
   }
+  // The batches of one read share buffers, so all of them count until the last one has been taken (LG14).
+  std::size_t kept_alive_bytes() const { return held_bytes() + taken_bytes_; }
   std::size_t held_bytes() const {
     return bytes_ + items_.size() * sizeof(Item) + (unpacked_ && !is_shared_ ? unpacked_->bytes() : 0);
   }
@@ -68,6 +70,7 @@ class BatchQueue {
 
   std::deque<Item> items_;
   std::size_t bytes_ = 0;
+  std::size_t taken_bytes_ = 0;
   // These members belong to the first item, whose first `walked_` plain messages end at byte `position_`.
   std::uint32_t walked_ = 0;
   std::size_t position_ = 0;

@@ -394,7 +394,7 @@ void ReadSession::on_read(service::ReadResult read) {
     if (phase_ != Phase::sending && !batches_.empty()) break;
   }
   lease_ = std::move(read.lease);
-  reader_->hold(batches_.held_bytes());
+  reader_->hold(batches_.kept_alive_bytes());
   go_on();
 }
 
@@ -495,7 +495,7 @@ void ReadSession::send(LogMessages messages) {
   for (const Bytes& piece : messages.body) sent_bytes_ += piece.size();
   if (phase_ != Phase::sending) return go_on();
   last_sent_ = Clock::now();
-  reader_->hold(batches_.held_bytes());
+  reader_->hold(batches_.kept_alive_bytes());
   reader_->add(Packet(std::move(messages)));
   go_on();
 }

@@ -10,7 +10,7 @@ namespace bellwether::node {
 void ReadSession::release_memory() {
   if (batches_.has_unpacked()) return;
   lease_.reset();
-  if (batches_.held_bytes() / 3 <= reader_->share()) return;
+  if (batches_.kept_alive_bytes() / 3 <= reader_->share()) return;
   batches_ = {};
   reader_->hold(0);
 }

@@ -113,6 +113,7 @@ Result<void> Archive::replace(Manifest manifest) {
     std::erase_if(damage_, [this](const auto& damaged) {
       return std::ranges::count(manifest_->files, damaged.first, &PackedFile::id) == 0;
     });
+    open_files_.clear();
   }
   remove_unlisted();
   return {};
@@ -125,6 +126,22 @@ void Archive::remove_unlisted() {
     const auto id = number_in_name(name, packed_suffix);
     if (id && !listed.contains(*id)) (void)folder_.remove(name);
   }
+}
+
+void Archive::leave_open(const ManifestPtr& listed_in, std::uint64_t file_id, std::unique_ptr<Disk> disk) {
+  const std::scoped_lock lock(mutex_);
+  if (listed_in != manifest_) return;
+  if (open_files_.size() == open_files_max) open_files_.erase(open_files_.begin());
+  open_files_.emplace_back(file_id, std::move(disk));
+}
+
+std::unique_ptr<Disk> Archive::take_open_file(std::uint64_t file_id) {
+  const std::scoped_lock lock(mutex_);
+  const auto found = std::ranges::find(open_files_, file_id, [](const auto& file) { return file.first; });
+  if (found == open_files_.end()) return nullptr;
+  std::unique_ptr<Disk> disk = std::move(found->second);
+  open_files_.erase(found);
+  return disk;
 }
 
 // Any other error, such as a lack of file descriptors, is no proof that a file is gone.

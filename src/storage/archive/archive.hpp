@@ -9,6 +9,8 @@
 #include <mutex>
 #include <optional>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "storage/archive/manifest.hpp"
 #include "storage/files/folder.hpp"
@@ -36,6 +38,11 @@ class Archive {
   // Requires equal copies, and that no new file waits for its commit.
   void remove_unlisted();
 
+  // Linux reads ahead for each open file, so a read leaves its file open for the consumer's next one. A new manifest closes
+  // these files, because a removed file must be freed. take_open_file() returns null if the file is not among them.
+  void leave_open(const ManifestPtr& listed_in, std::uint64_t file_id, std::unique_ptr<Disk> disk);
+  std::unique_ptr<Disk> take_open_file(std::uint64_t file_id);
+
   // Checks the next few files, and reports those that are missing or truncated as damaged. Returns true if it found any.
   bool find_lost_files();
   // Returns the name of a missing copy of the manifest, or nullopt. The copies then count as different.
@@ -49,6 +56,8 @@ class Archive {
   Index take_damaged_entry() { return damaged_entry_.exchange(0); }
 
  private:
+  static constexpr std::size_t open_files_max = 8;
+
   Archive(Folder& folder, StorageId log) : folder_(folder), seed_(static_cast<std::uint64_t>(log)) {}
 
   Result<Manifest> read_copy(unsigned copy);
@@ -67,6 +76,8 @@ class Archive {
   mutable std::mutex mutex_;  // guards the following
   ManifestPtr manifest_;
   std::map<std::uint64_t, std::string> damage_;
+  // The file that was used last comes last.
+  std::vector<std::pair<std::uint64_t, std::unique_ptr<Disk>>> open_files_;
 };
 
 }  // namespace bellwether::storage

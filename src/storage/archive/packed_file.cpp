@@ -4,10 +4,13 @@
 #include <utility>
 
 #include "storage/files/file_names.hpp"
+#include "storage/files/file_window.hpp"
 
 namespace bellwether::storage {
 
 namespace {
+
+constexpr std::size_t loaded_bytes_max = 4 * limits::mib;
 
 void note_in_list(std::vector<BlockRef>& list, const BlockRef& block) {
   if (list.empty() || list.back().position != block.position) return list.push_back(block);
@@ -85,13 +88,28 @@ Result<void> PackedWriter::write_list(const std::vector<BlockRef>& blocks) {
   return write_section(out.bytes());
 }
 
-Result<Bytes> PackedReader::section(std::uint64_t position) {
+Result<Disk*> PackedReader::disk() {
   if (!disk_) {
     auto opened = folder_.open(packed_name(file_.id));
     if (!opened) return tl::unexpected(std::move(opened.error()));
     disk_ = *std::move(opened);
   }
-  return read_section(*disk_, position, file_.seed + position);
+  return disk_.get();
+}
+
+Result<Bytes> PackedReader::section(std::uint64_t position) {
+  return disk().and_then(
+      [&](Disk* opened) { return read_section(*opened, position, file_.seed + position); });
+}
+
+Bytes PackedReader::load(std::uint64_t position, std::size_t count) {
+  return disk()
+      .and_then([&](Disk* opened) { return read_to_send(*opened, position, count); })
+      .value_or(Bytes());
+}
+
+void PackedReader::prefetch(std::uint64_t position, std::size_t count) {
+  if (const auto opened = disk()) (*opened)->prefetch(position, count);
 }
 
 Result<Usage> PackedReader::usage() { return section(file_.usage_at).and_then(decode_usage); }
@@ -113,25 +131,35 @@ Result<std::vector<BlockRef>> PackedReader::list(std::uint64_t position) {
   });
 }
 
-Result<PackedReader::Block> PackedReader::block(std::uint64_t position) {
-  const auto body = section(position);
+Result<PackedReader::Block> PackedReader::block(std::uint64_t position, const Bytes& loaded) {
+  auto body = open_first_section(loaded, file_.seed + position);
+  const bool is_as_loaded = body.has_value();
+  if (!is_as_loaded) body = section(position);
   if (!body) return tl::unexpected(body.error());
   FieldReader in(body->span());
   auto batches = take_batches(in, *body);
   if (!batches) return tl::unexpected(std::move(batches.error()));
-  return Block{*std::move(batches), body->size() + section_overhead_bytes};
+  return Block{*std::move(batches), body->size() + section_overhead_bytes, is_as_loaded};
 }
 
 Result<ArchiveChunk> PackedReader::read(Index from, Index to, std::size_t bytes_max) {
   // Without the list, the blocks are read from the file's start.
   std::uint64_t position = 0;
+  Bytes loaded;
   if (const auto blocks = list(file_.blocks_end)) {
-    const auto first = std::ranges::upper_bound(*blocks, from, {}, &BlockRef::end);
-    position = first == blocks->end() ? file_.blocks_end : first->position;
+    const auto start_of = [&](auto listed) {
+      return listed == blocks->end() ? file_.blocks_end : listed->position;
+    };
+    position = start_of(std::ranges::upper_bound(*blocks, from, {}, &BlockRef::end));
+    const std::uint64_t end =
+        std::min(start_of(std::ranges::upper_bound(*blocks, to, {}, &BlockRef::end)),
+                 start_of(std::ranges::lower_bound(*blocks, position + std::min(bytes_max, loaded_bytes_max),
+                                                   {}, &BlockRef::position)));
+    if (end > position) loaded = load(position, end - position);
   }
   ArchiveChunk chunk{.from = from, .to = std::min(to, file_.to)};
   for (std::size_t bytes = 0; position < file_.blocks_end;) {
-    auto next = block(position);
+    auto next = block(position, loaded);
     if (!next) {
       // The damaged block may have more batches of the last entry.
       chunk.to = chunk.batches.empty() ? from : chunk.batches.back().index - 1;
@@ -147,6 +175,7 @@ Result<ArchiveChunk> PackedReader::read(Index from, Index to, std::size_t bytes_
       chunk.batches.push_back(std::move(batch));
     }
     position += next->bytes;
+    loaded = next->bytes < loaded.size() ? loaded.slice(next->bytes, loaded.size() - next->bytes) : Bytes();
   }
   return chunk;
 }

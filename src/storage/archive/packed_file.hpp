@@ -88,6 +88,8 @@ class PackedReader {
   struct Block {
     std::vector<StoredBatch> batches;
     std::uint64_t bytes = 0;  // in the file
+    // The batches are slices of the bytes that the caller has loaded.
+    bool is_as_loaded = false;
   };
 
   PackedReader(Folder& folder, const PackedFile& file) : folder_(folder), file_(file) {}
@@ -97,13 +99,18 @@ class PackedReader {
   // Returns nullopt if the file has no timestamps.
   Result<std::optional<TimestampIndex>> timestamps();
   Result<std::vector<BlockRef>> list(std::uint64_t position);
-  Result<Block> block(std::uint64_t position);
+  // `loaded` may have the file's bytes from `position` on. Unless it has the intact block, the block is read.
+  Result<Block> block(std::uint64_t position, const Bytes& loaded = {});
+  void prefetch(std::uint64_t position, std::size_t count);
   // Returns the batches of whole entries after `from` and up to `to`, about `bytes_max` of them, or fewer before
   // damage. The chunk has only its range and batches.
   Result<ArchiveChunk> read(Index from, Index to, std::size_t bytes_max);
 
  private:
+  Result<Disk*> disk();
   Result<Bytes> section(std::uint64_t position);
+  // Returns these bytes by one call, without any check, or none after an error.
+  Bytes load(std::uint64_t position, std::size_t count);
 
   Folder& folder_;
   const PackedFile file_;

@@ -26,6 +26,11 @@ Result<Bytes> open_section(const Bytes& section, std::uint64_t seed) {
   return section.slice(sizeof(std::uint32_t), body.size());
 }
 
+Result<Bytes> open_first_section(const Bytes& sections, std::uint64_t seed) {
+  const std::size_t bytes = FieldReader(sections.span()).take<std::uint32_t>() + section_overhead_bytes;
+  return open_section(sections.slice(0, std::min(bytes, sections.size())), seed);
+}
+
 Result<Bytes> read_section(Disk& disk, std::uint64_t position, std::uint64_t seed) {
   const auto damaged = [&] {
     return tl::unexpected(

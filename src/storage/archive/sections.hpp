@@ -20,8 +20,9 @@ namespace bellwether::storage {
 constexpr std::size_t section_overhead_bytes = 12;
 
 std::string seal_section(std::string_view body, std::uint64_t seed);
-// Both return the body of the section, or LogError::damaged.
+// These three return the body of the section, or LogError::damaged.
 Result<Bytes> open_section(const Bytes& section, std::uint64_t seed);
+Result<Bytes> open_first_section(const Bytes& sections, std::uint64_t seed);
 Result<Bytes> read_section(Disk& disk, std::uint64_t position, std::uint64_t seed);
 
 inline Piece piece_of(std::string_view text) { return std::as_bytes(std::span(text)); }

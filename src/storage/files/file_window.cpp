@@ -3,7 +3,17 @@
 #include <algorithm>
 #include <memory>
 
+#include "base/buffer_pool.hpp"
+
 namespace bellwether::storage {
+
+Result<Bytes> read_to_send(Disk& disk, std::uint64_t position, std::size_t count) {
+  std::shared_ptr<std::byte[]> buffer = new_transfer_buffer(count);
+  const std::span<std::byte> space(buffer.get(), count);
+  const auto filled = disk.read(position, space);
+  if (!filled) return tl::unexpected(filled.error());
+  return Bytes(std::move(buffer), space.first(*filled));
+}
 
 Result<Bytes> FileWindow::view(std::uint64_t position, std::size_t count) {
   if (position >= file_bytes_) return Bytes();

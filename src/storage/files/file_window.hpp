@@ -11,6 +11,9 @@
 
 namespace bellwether::storage {
 
+// Reads these bytes, or fewer at the end of the file, into a transfer buffer (base/buffer_pool.hpp).
+Result<Bytes> read_to_send(Disk& disk, std::uint64_t position, std::size_t count);
+
 class FileWindow {
  public:
   static constexpr std::size_t window_bytes = 4 * 1024 * 1024;

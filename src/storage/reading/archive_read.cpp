@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <bit>
 
+#include "storage/files/file_window.hpp"
+
 namespace bellwether::storage {
 
 namespace {
@@ -11,7 +13,7 @@ constexpr std::uint64_t archive_bytes_per_turn = 4 * limits::mib;
 constexpr std::uint64_t bytes_of_a_list = 4 * limits::kib;
 constexpr std::size_t new_files_per_turn = 16;
 // All partitions of a read hold about so many blocks.
-constexpr std::size_t listed_blocks_max = 4096;
+constexpr std::size_t listed_blocks_max = 1024;
 
 }  // namespace
 
@@ -42,6 +44,23 @@ Result<std::optional<UsageLine>> PackedUsages::find(Folder& folder, const Packed
   return line == nullptr ? std::nullopt : std::optional(*line);
 }
 
+std::span<const std::uint64_t> PackedUsages::block_borders(PackedReader& reader) {
+  const PackedFile& file = reader.file();
+  if (const auto known = borders_.find(file.id); known != borders_.end()) return known->second;
+  const auto blocks = reader.list(file.blocks_end);
+  if (!blocks) return {};
+  if (border_count_ > borders_max) {
+    borders_.clear();
+    border_count_ = 0;
+  }
+  std::vector<std::uint64_t>& borders = borders_[file.id];
+  borders.reserve(blocks->size() + 1);
+  for (const BlockRef& block : *blocks) borders.push_back(block.position);
+  borders.push_back(file.blocks_end);
+  border_count_ += borders.size();
+  return borders;
+}
+
 // Starting over is rare enough, since the archive must have replaced all its files once.
 void PackedUsages::forget_unlisted(const Manifest& manifest) {
   if (bits_.size() > 2 * manifest.files.size() + new_files_per_turn) *this = {};
@@ -59,6 +78,12 @@ ArchiveRead::ArchiveRead(Archive& archive, ManifestPtr manifest, PackedUsages& u
 }
 
 ArchiveRead::Turn ArchiveRead::take_turn() {
+  const Turn turn = go_on();
+  if (turn != Turn::more) plan_.finish();
+  return turn;
+}
+
+ArchiveRead::Turn ArchiveRead::go_on() {
   new_files_left_ = new_files_per_turn;
   for (const std::uint64_t until = read_bytes_ + archive_bytes_per_turn; !is_outdated_;) {
     if (picker_.is_full() || (unaimed_.empty() && aimed_.empty())) return Turn::done;
@@ -79,7 +104,7 @@ bool ArchiveRead::aim(Cursor& cursor) {
   WantedPartition& want = *cursor.want;
   while (want.wants_more() && !is_outdated_) {
     if (!cursor.blocks.empty()) {
-      aimed_[{cursor.file, cursor.blocks.back().position}].emplace(want.partition, &cursor);
+      aimed_[{cursor.file, cursor.blocks.back().extent.begin}].emplace(want.partition, &cursor);
       break;
     }
     std::optional<Found> found;
@@ -132,9 +157,22 @@ void ArchiveRead::list_blocks(Cursor& cursor, const Found& found) {
   read_bytes_ += bytes_of_a_list;
   const auto blocks = reader_of(found.file).list(found.line.list_at);
   if (!blocks) return give_up(want, found.file, blocks.error());
+  cursor.bytes_per_block = found.line.bytes / std::max<std::size_t>(blocks->size(), 1);
+  // A search by time reads too few blocks for their list to pay.
+  const auto borders = picker_.limits().wants_bytes ? usages_.block_borders(reader_of(found.file))
+                                                    : std::span<const std::uint64_t>();
+  // The plan looks at this read and the next.
+  const std::size_t blocks_of_a_read = std::min(want.bytes_left, picker_.limits().bytes_max) /
+                                       std::max<std::size_t>(cursor.bytes_per_block, 1);
+  const std::size_t blocks_max = 2 * std::min(blocks_of_a_read, listed_blocks_max / 2 / cursors_.size());
+  Offset next = found.line.first;
   for (const BlockRef& block : *blocks) {
-    if (block.end > want.offset && block.latest_ms >= want.since_ms) cursor.blocks.push_back(block);
-    if (cursor.blocks.size() > 8 + listed_blocks_max / cursors_.size()) break;
+    const Offset first = std::exchange(next, block.end);
+    if (block.end <= want.offset || block.latest_ms < want.since_ms) continue;
+    const auto end = std::ranges::upper_bound(borders, block.position);
+    cursor.blocks.push_back(
+        {{found.file, block.position, end == borders.end() ? block.position : *end}, first});
+    if (cursor.blocks.size() > 8 + blocks_max) break;
   }
   std::ranges::reverse(cursor.blocks);
   cursor.file = cursor.blocks.empty() ? found.file + 1 : found.file;
@@ -143,7 +181,9 @@ void ArchiveRead::list_blocks(Cursor& cursor, const Found& found) {
 void ArchiveRead::read_next_block() {
   const auto next = aimed_.extract(aimed_.begin());
   const auto [file, position] = next.key();
-  auto block = reader_of(file).block(position);
+  const ReadPlan::Extent extent = next.mapped().begin()->second->blocks.back().extent;
+  const Bytes loaded = extent.bytes() == 0 ? Bytes() : plan_.load(extent);
+  auto block = reader_of(file).block(position, loaded);
   for (const auto& [partition, cursor] : next.mapped()) {
     if (!block) give_up(*cursor->want, file, block.error());
     cursor->blocks.pop_back();
@@ -160,17 +200,43 @@ void ArchiveRead::read_next_block() {
     const auto cursor = next.mapped().find(batch.part);
     const std::size_t bytes = batch.bytes.size();
     if (cursor == next.mapped().end() || !picker_.admits(*cursor->second->want, batch, bytes)) continue;
-    // The read budget counts only the batches, so they may keep little else alive (LG14).
+    // The read budget counts only the batches, so they may keep little else alive (LG14). The plan sees to that for
+    // the blocks that it has loaded.
     if (!picker_.limits().wants_bytes) {
       batch.bytes = {};
-    } else if (4 * bytes < 3 * block->bytes) {
+    } else if (!block->is_as_loaded) {
       batch.bytes = Bytes::copy_of(batch.bytes.text());
     }
     picker_.add(*cursor->second->want, std::move(batch), bytes);
   }
   read_bytes_ += block->bytes;
-  if (read_bytes_ / 2 >= std::clamp(picker_.limits().bytes_max, limits::mib, 8 * limits::mib))
+  if (read_bytes_ / 2 >= std::clamp(picker_.limits().bytes_max, limits::mib, 8 * limits::mib) &&
+      plan_.is_used_up())
     picker_.end_early();
+}
+
+void ArchiveRead::list(ReadPlan::Needs& needs) {
+  for (const Cursor& cursor : cursors_) {
+    needs.begin_partition(*cursor.want);
+    auto block = cursor.blocks.rbegin();
+    while (block != cursor.blocks.rend() && needs.add(block->extent, block->offset, cursor.bytes_per_block))
+      ++block;
+  }
+}
+
+// The lists are read through another descriptor, because they would interrupt the system's readahead.
+Bytes ArchiveRead::read(const ReadPlan::Extent& extent) {
+  const std::uint64_t id = manifest_->files[extent.file].id;
+  std::unique_ptr<Disk> disk = archive_.take_open_file(id);
+  if (!disk) disk = archive_.folder().open(packed_name(id)).value_or(nullptr);
+  if (!disk) return {};
+  Bytes bytes = read_to_send(*disk, extent.begin, extent.bytes()).value_or(Bytes());
+  archive_.leave_open(manifest_, id, std::move(disk));
+  return bytes;
+}
+
+void ArchiveRead::prefetch(const ReadPlan::Extent& extent) {
+  reader_of(extent.file).prefetch(extent.begin, extent.bytes());
 }
 
 PackedReader& ArchiveRead::reader_of(std::size_t file) {

@@ -1,6 +1,8 @@
 #include "storage/reading/batch_picker.hpp"
 
 #include <algorithm>
+#include <functional>
+#include <span>
 #include <utility>
 #include <variant>
 
@@ -17,6 +19,10 @@ constexpr std::size_t run_bytes_max = 64 * limits::kib;
 constexpr std::uint64_t work_of_an_entry = 16;
 constexpr std::uint64_t work_of_a_pick = 8;
 constexpr std::uint64_t copied_bytes_per_work = 64;
+
+bool is_most_of(std::size_t bytes, std::size_t buffer_bytes) {
+  return bytes >= buffer_bytes - buffer_bytes / kept_alive_ratio_max;
+}
 
 }  // namespace
 
@@ -126,13 +132,29 @@ void BatchPicker::count(WantedPartition& want, const StoredBatch& batch, std::si
 // them, and has just read and hashed the whole entry, which took longer.
 void BatchPicker::copy_if_small(std::size_t first_batch, std::size_t bytes, std::size_t kept_alive_bytes,
                                 Source source) {
-  const std::size_t fraction = kept_alive_bytes / kept_alive_ratio_max;
-  if (bytes >= (source == Source::disk ? kept_alive_bytes - fraction : fraction)) return;
+  if (source == Source::disk ? is_most_of(bytes, kept_alive_bytes)
+                             : bytes >= kept_alive_bytes / kept_alive_ratio_max)
+    return;
   for (std::size_t at = first_batch; at < batches_.size(); ++at) {
     Bytes& shared = batches_[at].bytes;
     if (source == Source::cache && shared.size() > copied_batch_bytes_max) continue;
     shared = Bytes::copy_of(shared.text());
     work_ += shared.size() / copied_bytes_per_work;
+  }
+}
+
+void BatchPicker::copy_unless_filling(const Bytes& buffer, std::size_t first_batch) {
+  if (buffer.empty()) return;
+  const auto is_inside = [&buffer](const StoredBatch& batch) {
+    return std::less_equal()(buffer.data(), batch.bytes.data()) &&
+           std::less()(batch.bytes.data(), buffer.data() + buffer.size());
+  };
+  const auto later = std::span(batches_).subspan(first_batch);
+  std::size_t bytes = 0;
+  for (const StoredBatch& batch : later) bytes += is_inside(batch) ? batch.bytes.size() : 0;
+  if (is_most_of(bytes, buffer.size())) return;
+  for (StoredBatch& batch : later) {
+    if (is_inside(batch)) batch.bytes = Bytes::copy_of(batch.bytes.text());
   }
 }
 

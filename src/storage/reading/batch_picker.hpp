@@ -62,6 +62,8 @@ class BatchPicker {
   void add(WantedPartition& want, StoredBatch batch, std::size_t bytes);
   // Returns false, and ends the want or the whole read, if so many bytes would exceed a limit.
   bool fits(WantedPartition& want, std::size_t bytes);
+  // Copies those batches from `first_batch` on that lie in a buffer from the disk, unless they fill most of it.
+  void copy_unless_filling(const Bytes& buffer, std::size_t first_batch);
   void give_up(WantedPartition& want, const std::string& why);
   // The read has cost enough, so it ends if it has a batch. A search by time continues until each partition has its result.
   void end_early() { is_full_ = is_full_ || (limits_.wants_bytes && !batches_.empty()); }
@@ -70,6 +72,7 @@ class BatchPicker {
   bool is_full() const { return is_full_; }
   // Returns the size of all batches that were picked.
   std::size_t bytes() const { return bytes_; }
+  std::size_t batch_count() const { return batches_.size(); }
   // Counts what take() has done so far. A unit takes some nanoseconds.
   std::uint64_t work() const { return work_; }
   std::vector<WantedPartition>& wants() { return wants_; }  // sorted by partition

@@ -10,6 +10,7 @@
 
 #include "protocol/limits.hpp"
 #include "storage/reading/point_read.hpp"
+#include "storage/reading/read_plan.hpp"
 
 namespace bellwether::storage {
 namespace {
@@ -24,7 +25,6 @@ constexpr std::uint64_t bytes_of_a_search = 4 * limits::kib;
 // An entry that lies this near behind the one before it is read together with what follows.
 constexpr std::uint64_t near_bytes = 4 * limits::kib;
 constexpr std::size_t read_ahead_bytes = 128 * limits::kib;
-constexpr std::size_t joined_bytes_max = 256 * limits::kib;
 constexpr std::size_t large_entry_bytes = 64 * limits::kib;
 constexpr std::size_t messages_at_once_bytes = 256 * limits::kib;
 // All partitions of a read together hold about this many points.
@@ -34,7 +34,7 @@ constexpr std::size_t points_of_a_partition_min = 8;
 }  // namespace
 
 // Each partition has a cursor at the next entry that it needs. The earliest of these entries is read, and its cursors then advance.
-class PartitionReader::Read {
+class PartitionReader::Read final : ReadPlan::Files {
  public:
   Read(PartitionReader& reader, std::shared_ptr<BatchPicker> picker, Index end)
       : map_(reader.map_),
@@ -47,7 +47,11 @@ class PartitionReader::Read {
         end_(end) {}
 
   // Returns true when the read is over.
-  bool take_turn();
+  bool take_turn() {
+    const bool is_over = go_on();
+    if (is_over) plan_.finish();
+    return is_over;
+  }
 
  private:
   struct Cursor {
@@ -61,6 +65,9 @@ class PartitionReader::Read {
     const PartPoint* point_in(Index index) const {
       return !points.empty() && points.back().index == index ? &points.back() : nullptr;
     }
+    ReadPlan::Extent extent_of(const PartPoint& point) const {
+      return {segment, point.position, point.position + point.bytes};
+    }
   };
   struct Aim {
     Index index = 0;
@@ -70,24 +77,6 @@ class PartitionReader::Read {
 
     friend auto operator<=>(const Aim&, const Aim&) = default;
   };
-  // The bytes [begin, end) of the log, which end in the entry `last`.
-  struct Extent {
-    std::uint64_t begin = 0;
-    std::uint64_t end = 0;
-    Index last = 0;
-    std::size_t segment = 0;
-
-    std::uint64_t bytes() const { return end - begin; }
-    // The read budget counts only the batches, so a buffer may hold little else (LG14).
-    bool join(const Extent& next) {
-      const std::uint64_t gap_max = std::max<std::uint64_t>(next.bytes() / 4, 128);
-      if (next.segment != segment || next.begin > end + gap_max || next.end - begin > joined_bytes_max)
-        return false;
-      end = next.end;
-      last = next.last;
-      return true;
-    }
-  };
   struct Loaded {
     EntryPtr entry;
     std::optional<Offset> offset;
@@ -95,6 +84,7 @@ class PartitionReader::Read {
     BatchPicker::Source source = BatchPicker::Source::disk;
   };
 
+  bool go_on();
   void begin_at(const BaseMark& base);
   bool skip_by_timestamps();
   Result<bool> aim(Cursor& cursor);
@@ -102,14 +92,15 @@ class PartitionReader::Read {
   Result<void> aim_at_messages(Cursor& cursor);
   bool is_worth_sharing(const EntriesFrom& chunk) const;
   Result<bool> aim_at_partition(Cursor& cursor);
-  std::vector<Extent> upcoming(std::size_t reads) const;
-  void plan();
-  Bytes load_batch(const SegmentHeader& segment, const PartPoint& point);
+  void list(ReadPlan::Needs& needs) override;
+  Bytes read(const ReadPlan::Extent& extent) override;
+  void prefetch(const ReadPlan::Extent& extent) override;
   bool take_next_batch();
   bool leaves_next_entry();
   bool take_next_entry();
   Result<Loaded> load(Index index);
-  EntryPtr load_listed(const SegmentHeader& segment, const PartPoint& point);
+  EntryPtr load_listed(const Cursor& cursor);
+  std::uint64_t read_bytes() const { return plan_.read_bytes() + unlisted_bytes_; }
   bool has_base_moved() const { return map_.base().index != base_.index; }
 
   const LogMap& map_;
@@ -134,15 +125,11 @@ class PartitionReader::Read {
   EntriesFrom messages_;              // of the topic `messages`
   std::size_t next_of_messages_ = 0;  // among those entries; messages_.offset is its offset
   bool shares_messages_ = false;
-  Bytes window_;
-  std::uint64_t window_at_ = 0;  // in the log
-  std::uint64_t last_end_ = 0;   // of the record that was read last
-  std::uint64_t read_bytes_ = 0;
+  ReadPlan plan_{*this, *picker_};
+  std::uint64_t last_end_ = 0;  // of the record that was read last
+  // These bytes were read without a partition's list.
+  std::uint64_t unlisted_bytes_ = 0;
   std::uint64_t searches_ = 0;
-  std::vector<Extent> planned_;
-  Index planned_upto_ = 0;
-  Bytes batches_;
-  std::uint64_t batches_at_ = 0;  // in the log
 };
 
 void PartitionReader::read(std::shared_ptr<BatchPicker> picker, Index end, std::function<void()> done) {
@@ -162,7 +149,7 @@ void PartitionReader::take_turn_soon(std::function<bool()> read, std::function<v
 }
 
 // Files may go while they are being read. So an error counts only if the base has stayed, and otherwise the read begins behind the new one.
-bool PartitionReader::Read::take_turn() {
+bool PartitionReader::Read::go_on() {
   if (segments_.empty() || has_base_moved()) begin_at(map_.base());
   if (archive_skip_ && !archive_skip_->take_turn()) return false;
   if (archive_read_) {
@@ -172,7 +159,7 @@ bool PartitionReader::Read::take_turn() {
     archive_read_.reset();
   }
   finder_.begin_turn(segments_);
-  const auto cost = [this] { return read_bytes_ + searches_ * bytes_of_a_search; };
+  const auto cost = [this] { return read_bytes() + searches_ * bytes_of_a_search; };
   for (const std::uint64_t until = cost() + read_bytes_per_turn; cost() < until;) {
     if (picker_->is_full()) return true;
     if (unaimed_.empty()) {
@@ -181,7 +168,6 @@ bool PartitionReader::Read::take_turn() {
         continue;
       }
       if (aimed_.empty()) return true;
-      if (aimed_.top().index > planned_upto_ && picker_->limits().wants_bytes) plan();
       if (!take_next_batch() && !leaves_next_entry() && !take_next_entry()) return false;
       continue;
     }
@@ -202,6 +188,8 @@ bool PartitionReader::Read::take_turn() {
 
 void PartitionReader::Read::begin_at(const BaseMark& base) {
   base_ = base;
+  plan_.finish();
+  if (archive_read_) archive_read_->finish();
   archive_skip_.reset();
   segment_skip_.reset();
   segments_ = map_.segments();
@@ -295,7 +283,7 @@ Result<void> PartitionReader::Read::aim_at_messages(Cursor& cursor) {
       messages_ = *std::move(more);
       next_of_messages_ = 0;
       shares_messages_ = is_worth_sharing(messages_);
-      for (const EntryPtr& entry : messages_.entries) read_bytes_ += entry->encoded_bytes;
+      for (const EntryPtr& entry : messages_.entries) unlisted_bytes_ += entry->encoded_bytes;
     }
     const Entry& entry = *messages_.entries[next_of_messages_];
     const Offset next = messages_.offset + entry.offset_count();
@@ -361,65 +349,23 @@ Result<bool> PartitionReader::Read::aim_at_partition(Cursor& cursor) {
   return true;
 }
 
-// Returns the bytes that so many reads like this one will need, as far as the cursors know them, in ascending order.
-std::vector<PartitionReader::Read::Extent> PartitionReader::Read::upcoming(std::size_t reads) const {
-  const std::size_t bytes_max = std::min(picker_->limits().bytes_max, read_bytes_per_answer);
-  std::vector<Extent> wanted;
+void PartitionReader::Read::list(ReadPlan::Needs& needs) {
   for (const Cursor& cursor : cursors_) {
-    if (!cursor.want->wants_more()) continue;
-    std::size_t bytes = 0;
-    for (std::size_t at = 0; at < cursor.points.size(); ++at) {
-      const PartPoint& point = cursor.points[cursor.points.size() - 1 - at];
-      bytes += point.bytes;
-      if (at >= reads && bytes > reads * std::min(cursor.want->bytes_left, bytes_max)) break;
-      wanted.push_back({point.position, point.position + point.bytes, point.index, cursor.segment});
-    }
-  }
-  std::ranges::sort(wanted, {}, &Extent::begin);
-  std::vector<Extent> joined;
-  std::size_t bytes = 0;
-  for (const Extent& next : wanted) {
-    // Several partitions may want the same entry.
-    if (!joined.empty() && next.end <= joined.back().end) continue;
-    bytes += next.bytes();
-    if (!joined.empty() && bytes > reads * bytes_max) break;
-    if (joined.empty() || !joined.back().join(next)) joined.push_back(next);
-  }
-  return joined;
-}
-
-// The system's own readahead serves a reader of most of the log best, but it cannot guess where the batches of a few
-// partitions lie. So it is told what this read and the consumer's next one will need.
-void PartitionReader::Read::plan() {
-  planned_ = upcoming(1);
-  planned_upto_ = planned_.empty() ? end_ : planned_.back().last;
-  const auto is_dense = [](const std::vector<Extent>& extents) {
-    std::uint64_t bytes = 0;
-    for (const Extent& extent : extents) bytes += extent.bytes();
-    return extents.empty() || 2 * bytes > extents.back().end - extents.front().begin;
-  };
-  if (planned_.size() > 3 && is_dense(planned_)) return;
-  const std::vector<Extent> extents = upcoming(2);
-  if (is_dense(extents)) return;
-  for (const Extent& extent : extents) {
-    const SegmentHeader& segment = segments_[extent.segment].header;
-    entries_.files().prefetch(segment, extent.begin - segment.start, extent.bytes());
+    needs.begin_partition(*cursor.want);
+    auto point = cursor.points.rbegin();
+    while (point != cursor.points.rend() && needs.add(cursor.extent_of(*point), point->offset, point->bytes))
+      ++point;
   }
 }
 
-// Reads the planned batches that follow by the same call. Returns no bytes if the file cannot be read.
-Bytes PartitionReader::Read::load_batch(const SegmentHeader& segment, const PartPoint& point) {
-  const std::uint64_t end = point.position + point.bytes;
-  if (point.position < batches_at_ || end > batches_at_ + batches_.size()) {
-    const auto extent = std::ranges::lower_bound(planned_, end, {}, &Extent::end);
-    const bool is_planned = extent != planned_.end() && extent->begin <= point.position;
-    const std::size_t count = is_planned ? extent->end - point.position : point.bytes;
-    batches_ = entries_.files().read(segment, point.position - segment.start, count).value_or(Bytes());
-    batches_at_ = point.position;
-    read_bytes_ += count;
-    if (batches_.size() < point.bytes) return {};
-  }
-  return batches_.slice(point.position - batches_at_, point.bytes);
+Bytes PartitionReader::Read::read(const ReadPlan::Extent& extent) {
+  const SegmentHeader& segment = segments_[extent.file].header;
+  return entries_.files().read(segment, extent.begin - segment.start, extent.bytes()).value_or(Bytes());
+}
+
+void PartitionReader::Read::prefetch(const ReadPlan::Extent& extent) {
+  const SegmentHeader& segment = segments_[extent.file].header;
+  entries_.files().prefetch(segment, extent.begin - segment.start, extent.bytes());
 }
 
 // Returns false if the whole entry has to be read. That way also reports damage, and finds its repair.
@@ -430,7 +376,7 @@ bool PartitionReader::Read::take_next_batch() {
   WantedPartition& want = *cursor->want;
   StoredBatch batch = batch_at(point, want.partition);
   if (picker_->admits(want, batch, point.bytes)) {
-    Bytes bytes = load_batch(segments_[cursor->segment].header, point);
+    Bytes bytes = plan_.load(cursor->extent_of(point));
     if (sum_of_batch(bytes, ballots_.at(index)) != point.sum) return false;
     if (picker_->limits().wants_bytes) batch.bytes = std::move(bytes);
     picker_->add(want, std::move(batch), point.bytes);
@@ -446,7 +392,7 @@ bool PartitionReader::Read::take_next_batch() {
 bool PartitionReader::Read::leaves_next_entry() {
   const Cursor& cursor = *aimed_.top().cursor;
   const PartPoint* point = cursor.point_in(aimed_.top().index);
-  if (point == nullptr || point->bytes < large_entry_bytes || 2 * picker_->bytes() < read_bytes_)
+  if (point == nullptr || point->bytes < large_entry_bytes || 2 * picker_->bytes() < read_bytes())
     return false;
   if (picker_->fits(*cursor.want, point->bytes)) return false;
   aimed_.pop();
@@ -467,7 +413,7 @@ bool PartitionReader::Read::take_next_entry() {
   if (loaded) picker_->take(index, *loaded->entry, loaded->offset, loaded->kept_alive_bytes, loaded->source);
   const std::size_t half =
       std::clamp(picker_->limits().bytes_max, read_bytes_per_answer_min / 2, read_bytes_per_answer / 2);
-  if (read_bytes_ >= 2 * half) picker_->end_early();
+  if (read_bytes() >= 2 * half && plan_.is_used_up()) picker_->end_early();
   return true;
 }
 
@@ -484,11 +430,11 @@ Result<PartitionReader::Read::Loaded> PartitionReader::Read::load(Index index) {
     return point != nullptr && point->kind == PartPoint::Kind::entry;
   });
   if (listed != unaimed_.end()) {
-    EntryPtr entry = load_listed(segments_[(*listed)->segment].header, (*listed)->points.back());
-    if (entry) return Loaded{std::move(entry), std::nullopt, window_.size()};
+    // The plan decides about copies once it knows how much of its buffer the batches fill.
+    if (EntryPtr entry = load_listed(**listed)) return Loaded{std::move(entry), std::nullopt, 0};
   }
   // This way asks the segment's repair, and reports the damage.
-  read_bytes_ += SegmentIndex::spacing_bytes;
+  unlisted_bytes_ += SegmentIndex::spacing_bytes;
   return entries_.read_now(index, index + 1, 0).map([](const std::vector<EntryPtr>& read) {
     return Loaded{read.front(), std::nullopt,
                   std::max(read.front()->encoded_bytes, SegmentFiles::piece_bytes)};
@@ -496,18 +442,13 @@ Result<PartitionReader::Read::Loaded> PartitionReader::Read::load(Index index) {
 }
 
 // Returns null if the entry is not whole at that place.
-EntryPtr PartitionReader::Read::load_listed(const SegmentHeader& segment, const PartPoint& point) {
-  const std::uint64_t end = point.position + point.bytes;
+EntryPtr PartitionReader::Read::load_listed(const Cursor& cursor) {
+  const PartPoint& point = cursor.points.back();
   const bool is_near =
       last_end_ != 0 && point.position >= last_end_ && point.position - last_end_ <= near_bytes;
-  last_end_ = end;
-  if (point.position < window_at_ || end > window_at_ + window_.size()) {
-    const std::size_t count = std::max<std::size_t>(point.bytes, is_near ? read_ahead_bytes : 0);
-    window_ = entries_.files().read(segment, point.position - segment.start, count).value_or(Bytes());
-    window_at_ = point.position;
-    read_bytes_ += count;
-  }
-  return entry_at(point, segment, window_, window_at_, ballots_);
+  last_end_ = point.position + point.bytes;
+  const Bytes record = plan_.load(cursor.extent_of(point), is_near ? read_ahead_bytes : 0);
+  return entry_at(point, segments_[cursor.segment].header, record, point.position, ballots_);
 }
 
 }  // namespace bellwether::storage

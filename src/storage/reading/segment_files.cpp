@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/buffer_pool.hpp"
+#include "storage/files/file_window.hpp"
 
 namespace bellwether::storage {
 
@@ -32,13 +32,7 @@ Result<Bytes> SegmentFiles::view(const SegmentHeader& segment, std::uint64_t pos
 }
 
 Result<Bytes> SegmentFiles::read(const SegmentHeader& segment, std::uint64_t position, std::size_t count) {
-  const auto disk = file(segment.number);
-  if (!disk) return tl::unexpected(disk.error());
-  std::shared_ptr<std::byte[]> buffer = new_transfer_buffer(count);
-  const std::span<std::byte> space(buffer.get(), count);
-  const auto filled = (*disk)->read(position, space);
-  if (!filled) return tl::unexpected(filled.error());
-  return Bytes(std::move(buffer), space.first(*filled));
+  return file(segment.number).and_then([&](Disk* disk) { return read_to_send(*disk, position, count); });
 }
 
 void SegmentFiles::prefetch(const SegmentHeader& segment, std::uint64_t position, std::uint64_t count) {

@@ -1,5 +1,6 @@
 bellwether_test(storage_test
   SOURCES
+    archive_test.cpp
     base_test.cpp
     checkpoint_backfill_test.cpp
     checkpoint_choice_test.cpp
@@ -24,6 +25,7 @@ bellwether_test(storage_test
     page_cache_test.cpp
     partition_reader_test.cpp
     posix_disk_test.cpp
+    read_plan_test.cpp
     recovery_test.cpp
     repair_test.cpp
     retention_test.cpp

@@ -355,6 +355,22 @@ TEST_F(ReadSessionTest, ASlowReaderGetsLargeMessagesUncopiedAndIsChargedForTheRe
   EXPECT_EQ(heard->held, 0u);
 }
 
+TEST_F(ReadSessionTest, ASlowReaderIsChargedForTakenBatchesThatMayShareABufferWithTheRest) {
+  const std::string large(100'000, 'x');
+  store(0, {large});
+  store(0, {large});
+  open({.log = "orders", .offsets = {3, 3}});
+  heard->share_bytes = 150'000;
+  heard->pieces_max = 1;
+  take_turns();
+  ASSERT_EQ(heard->messages.size(), 1u);
+  EXPECT_GT(heard->held, 2 * large.size());
+  heard->pieces_max = 2;
+  take_turns();
+  ASSERT_EQ(heard->messages.size(), 2u);
+  EXPECT_EQ(heard->held, 0u);
+}
+
 TEST_F(ReadSessionTest, AWorkerUnpacksALargeBatchAndAnEndMeanwhileCountsNoneOfIt) {
   std::vector<records::Message> messages(5'000, {.key = "k", .value = "v"});
   messages.back().value.reset();
