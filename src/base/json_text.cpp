@@ -1,5 +1,7 @@
 #include "base/json_text.hpp"
 
+#include <algorithm>
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <cstring>
@@ -13,56 +15,67 @@ namespace {
 constexpr std::uint64_t each = 0x0101010101010101;  // times a byte: that byte, eight times
 constexpr std::uint64_t high_bits = each * 0x80;
 
-std::uint8_t byte_of(char c) { return static_cast<std::uint8_t>(c); }
-
-bool is_plain(char c) { return byte_of(c) >= 0x20 && byte_of(c) < 0x80 && c != '"' && c != '\\'; }
-
 // Eight at once. A subtraction borrows from the byte above only where it has found something in its own.
-bool are_plain(const char* at) {
+bool need_no_escape(const char* at) {
   std::uint64_t eight = 0;
   std::memcpy(&eight, at, sizeof eight);
   const std::uint64_t below_blank = eight - each * ' ';
   const std::uint64_t no_quote = (eight ^ each * '"') - each;
   const std::uint64_t no_backslash = (eight ^ each * '\\') - each;
-  return ((eight | below_blank | no_quote | no_backslash) & high_bits) == 0;
+  return ((below_blank | no_quote | no_backslash) & ~eight & high_bits) == 0;
 }
 
-std::size_t end_of_plain(std::string_view text, std::size_t at) {
-  while (text.size() - at >= sizeof(std::uint64_t) && are_plain(text.data() + at))
-    at += sizeof(std::uint64_t);
-  while (at < text.size() && is_plain(text[at])) ++at;
-  return at;
-}
+struct EscapedByte {
+  std::array<char, 7> text = {};
+  std::uint8_t size = 0;
+};
 
-void append_escaped(std::string& out, char c) {
+constexpr EscapedByte escape_byte(std::size_t byte) {
   constexpr std::string_view named = "\"\\\b\f\n\r\t";
   constexpr std::string_view names = "\"\\bfnrt";
-  if (const auto found = named.find(c); found != std::string_view::npos) {
-    out.append({'\\', names[found]});
-  } else {
-    out.append({'\\', 'u', '0', '0', hex_digits[byte_of(c) >> 4], hex_digits[byte_of(c) & 15]});
+  const auto c = static_cast<char>(byte);
+  if (const auto found = named.find(c); found != std::string_view::npos) return {{'\\', names[found]}, 2};
+  if (byte < ' ') return {{'\\', 'u', '0', '0', hex_digits[byte >> 4], hex_digits[byte & 15]}, 6};
+  return {{c}, 1};
+}
+
+constexpr auto escaped_bytes = [] {
+  std::array<EscapedByte, 256> table;
+  for (std::size_t byte = 0; byte < table.size(); ++byte) table[byte] = escape_byte(byte);
+  return table;
+}();
+
+// Messages are often JSON, of which every fifth byte is a quote. So each byte takes the same path, without a branch.
+// `out` needs room for a whole EscapedByte for each byte.
+char* escape_each(std::string_view text, char* out) {
+  for (const char c : text) {
+    const EscapedByte& escaped = escaped_bytes[static_cast<std::uint8_t>(c)];
+    std::memcpy(out, &escaped, sizeof escaped);
+    out += escaped.size;
   }
+  return out;
+}
+
+char* escape_text(std::string_view text, char* out) {
+  constexpr std::size_t word_bytes = sizeof(std::uint64_t);
+  for (; text.size() >= word_bytes; text.remove_prefix(word_bytes)) {
+    out = need_no_escape(text.data()) ? std::copy_n(text.data(), word_bytes, out)
+                                      : escape_each({text.data(), word_bytes}, out);
+  }
+  return escape_each(text, out);
 }
 
 }  // namespace
 
 bool append_json_text(std::string& out, std::string_view text) {
-  const std::size_t start = out.size();
+  if (!is_utf8(text)) return false;
+  constexpr std::size_t piece_bytes = 1024;
+  std::array<char, piece_bytes * sizeof(EscapedByte)> buffer;
   out += '"';
-  std::size_t copied = 0;  // of text, to out
-  for (std::size_t at = end_of_plain(text, 0); at < text.size(); at = end_of_plain(text, at)) {
-    if (byte_of(text[at]) < 0x80) {
-      out.append(text, copied, at - copied);
-      append_escaped(out, text[at]);
-      copied = ++at;
-    } else if (const std::size_t bytes = utf8_length(text.substr(at)); bytes > 0) {
-      at += bytes;
-    } else {
-      out.resize(start);
-      return false;
-    }
+  for (std::size_t at = 0; at < text.size(); at += piece_bytes) {
+    const char* const end = escape_text(text.substr(at, piece_bytes), buffer.data());
+    out.append(buffer.data(), static_cast<std::size_t>(end - buffer.data()));
   }
-  out.append(text, copied);
   out += '"';
   return true;
 }

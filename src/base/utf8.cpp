@@ -2,10 +2,16 @@
 
 #include <algorithm>
 #include <array>
+#include <numeric>
 
 namespace bellwether {
 
 bool is_utf8(std::string_view bytes) {
+  // Most text is ASCII, which the compiler checks many bytes at a time.
+  const auto add_bits = [](std::uint8_t bits, char c) -> std::uint8_t {
+    return bits | static_cast<std::uint8_t>(c);
+  };
+  if (std::accumulate(bytes.begin(), bytes.end(), std::uint8_t{0}, add_bits) < 0x80) return true;
   while (!bytes.empty()) {
     const std::size_t length = utf8_length(bytes);
     if (length == 0) return false;

@@ -97,9 +97,11 @@ class TopicExport {
   // The last line stays behind, because it may need the mark of the export's end.
   bool write() {
     const std::size_t last_line = text_.rfind('\n', text_.size() - 2) + 1;
-    std::string lines = std::exchange(text_, text_.substr(last_line));
-    lines.resize(last_line);
-    const Written written = write_to_stdout(for_reader(std::move(lines)));
+    const std::string_view lines(text_.data(), last_line);
+    const Written written =
+        Terminal::is_there() ? write_to_stdout(for_reader(std::string(lines))) : write_to_stdout(lines);
+    // The buffer is reused, because a new one would have its pages faulted in again.
+    text_.erase(0, last_line);
     if (written == Written::failed) outcome_ = failure(std::errc::io_error, "stdout cannot be written");
     is_read_ = written == Written::all;
     return is_read_;

@@ -58,6 +58,15 @@ TEST(JsonText, OfEveryBeginningBeyondAsciiIsAsNlohmannWritesIt) {
   }
 }
 
+TEST(JsonText, OfLongTextsIsAsNlohmannWritesIt) {
+  for (const std::size_t size : {1021U, 1022U, 1023U, 1024U, 1025U, 5000U}) {
+    for (const char filler : {'\x01', '"', 'x'}) {
+      compare(std::string(size, filler) + "𝄞\n");
+      compare(std::string(size, filler) + "\xFF");
+    }
+  }
+}
+
 TEST(JsonText, OfRandomPiecesIsAsNlohmannWritesIt) {
   const std::array<std::string, 14> pieces = {"plain text of more than a word",
                                               "x",
