@@ -46,6 +46,14 @@ RETAINED_BYTES = 100_000_000
 DISK_SHARE_MAX, REPEATS_MAX = 0.01, 3
 
 
+def wait_until_freed(folder: pathlib.Path) -> None:
+    """Bellwether frees deleted data gradually, which would slow down the next row of either system."""
+    os.sync()
+    free = -1
+    while free + 2**20 < (free := shutil.disk_usage(folder).free):
+        time.sleep(2)
+
+
 @dataclasses.dataclass
 class System:
     name: str
@@ -91,6 +99,12 @@ class System:
         for path in self.folder.rglob("*"):
             with contextlib.suppress(FileNotFoundError, IsADirectoryError), open(path, "rb") as file:
                 action(file)
+
+    def pack(self) -> None:
+        """Has Bellwether move all messages into packed files, where every long-lived topic ends up."""
+        program = pathlib.Path(f"/proc/{min(self.pids_by_port.values())}/exe").resolve().with_name("bellwetherctl")
+        subprocess.run([program, "purge", "--clusterip", self.servers.split(",")[0]], capture_output=True, check=True)
+        wait_until_freed(self.folder)
 
     def drop_page_cache(self) -> None:
         os.sync()
@@ -241,11 +255,7 @@ class Clients:
         with self.librdkafka("delete") as (_, run):
             run()
         until(lambda: not any(self.system.folder.glob(f"*/{self.topic}-*")), "Kafka has deleted the files", 60)
-        os.sync()
-        # Bellwether frees deleted data gradually, which would slow down the next turn of either system.
-        free = -1
-        while free + 2**20 < (free := shutil.disk_usage(self.work).free):
-            time.sleep(2)
+        wait_until_freed(self.work)
 
     def warm_up(self, kafka: System) -> None:
         self.create_topics(kafka, LOADS["100B"])
@@ -306,10 +316,14 @@ def backlog(clients: Clients) -> Rows:
     yield "again", clients.cached(lambda: clients.consume(count=count))
     yield "again, Java", clients.cached(lambda: clients.tool("ConsumerPerformance", 1000, 1_000_000))
     yield "again, 1 of 12", clients.cached(lambda: clients.consume(only=5))
-    clients.system.drop_page_cache()
-    yield "cold", clients.consume(count=count)
-    clients.system.drop_page_cache()
-    yield "cold, 1 of 12", clients.consume(only=5)
+    for files in ("cold", "packed"):
+        # Kafka has only one kind of file, so its last rows repeat the cold ones.
+        if files == "packed" and not clients.system.name.startswith("kafka"):
+            clients.system.pack()
+        clients.system.drop_page_cache()
+        yield files, clients.consume(count=count)
+        clients.system.drop_page_cache()
+        yield f"{files}, 1 of 12", clients.consume(only=5)
 
 
 def large_batches(clients: Clients) -> Rows:
