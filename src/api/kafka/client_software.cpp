@@ -12,6 +12,7 @@ constexpr Release unknown_release{};
 // tests/measure/follower_faults.py has run with these releases and with the newest ones.
 constexpr Release first_returning_librdkafka{2, 3, 0};
 constexpr Release first_returning_java{3, 4, 0};
+constexpr Release first_java_keeping_racks{4, 4, 0};
 constexpr Release first_librdkafka_listing_offsets_at_leader{2, 6, 1};
 // This range ends with the release that includes librdkafka's pull request 5512.
 constexpr Release first_librdkafka_discarding_brokers{2, 10, 0};
@@ -40,7 +41,8 @@ ClientSoftware ClientSoftware::named(std::string_view name, std::string_view ver
     return {.returns_from_follower = release >= first_returning_java,
             .needs_listed_replica = true,
             .keeps_connection_to_moved_broker = true,
-            .waits_for_listed_brokers = true};
+            .waits_for_listed_brokers = true,
+            .rebalances_without_rack = release < first_java_keeping_racks};
   // Bindings replace the library's name with their own.
   if (!name.ends_with("rdkafka") && !name.starts_with("confluent-kafka") &&
       version.find(librdkafka_prefix) == std::string_view::npos)

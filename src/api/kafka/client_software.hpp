@@ -23,6 +23,8 @@ struct ClientSoftware {
   bool keeps_connection_to_moved_broker = false;
   // The client waits for a dead broker that is listed: as its share worker's leader, or to list the groups (KA2).
   bool waits_for_listed_brokers = false;
+  // A group with `client.rack` rebalances when a replica that has a rack is no longer listed, and again when it is (KA2).
+  bool rebalances_without_rack = false;
 
   static ClientSoftware named(std::string_view name, std::string_view version);
 };

@@ -72,7 +72,8 @@ bool is_broker(const MemberStatus& member, const service::TopicService::MemberSt
                const service::TopicService::Leadership& leadership, const ClientSoftware& software) {
   if (state.has_stopped) return false;
   if (leadership.leader == nobody) return member.id != leadership.self;
-  if (software.waits_for_listed_brokers && state.has_failed) return false;
+  const bool needs_rack = software.rebalances_without_rack && !state.rack.empty();
+  if (software.waits_for_listed_brokers && state.has_failed && !needs_rack) return false;
   return member.reachable || member.unreachable_ms < limits::silent_broker_ms;
 }
 

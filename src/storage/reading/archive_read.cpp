@@ -14,6 +14,9 @@ constexpr std::uint64_t bytes_of_a_list = 4 * limits::kib;
 constexpr std::size_t new_files_per_turn = 16;
 // All partitions of a read hold about so many blocks.
 constexpr std::size_t listed_blocks_max = 1024;
+// The blocks' sizes come from a list of about 100 KiB, which does not pay for a few small blocks, or for a search by time.
+constexpr std::size_t planned_blocks_min = 8;
+constexpr std::uint64_t planned_bytes_min = 128 * limits::kib;
 
 }  // namespace
 
@@ -157,22 +160,30 @@ void ArchiveRead::list_blocks(Cursor& cursor, const Found& found) {
   read_bytes_ += bytes_of_a_list;
   const auto blocks = reader_of(found.file).list(found.line.list_at);
   if (!blocks) return give_up(want, found.file, blocks.error());
-  cursor.bytes_per_block = found.line.bytes / std::max<std::size_t>(blocks->size(), 1);
-  // A search by time reads too few blocks for their list to pay.
-  const auto borders = picker_.limits().wants_bytes ? usages_.block_borders(reader_of(found.file))
-                                                    : std::span<const std::uint64_t>();
-  // The plan looks at this read and the next.
-  const std::size_t blocks_of_a_read = std::min(want.bytes_left, picker_.limits().bytes_max) /
-                                       std::max<std::size_t>(cursor.bytes_per_block, 1);
-  const std::size_t blocks_max = 2 * std::min(blocks_of_a_read, listed_blocks_max / 2 / cursors_.size());
+  const bool wants_bytes = picker_.limits().wants_bytes;
+  const bool needs_sizes =
+      wants_bytes && (blocks->size() >= planned_blocks_min || found.line.bytes >= planned_bytes_min);
+  const auto borders =
+      needs_sizes ? usages_.block_borders(reader_of(found.file)) : std::span<const std::uint64_t>();
+  const double bytes_per_offset =
+      static_cast<double>(found.line.bytes) /
+      static_cast<double>(std::max<Offset>(found.line.next - found.line.first, 1));
+  const std::size_t read_bytes_max =
+      wants_bytes ? std::min(want.bytes_left, picker_.limits().bytes_max) : SIZE_MAX;
+  std::size_t listed_bytes = 0;
   Offset next = found.line.first;
   for (const BlockRef& block : *blocks) {
     const Offset first = std::exchange(next, block.end);
     if (block.end <= want.offset || block.latest_ms < want.since_ms) continue;
     const auto end = std::ranges::upper_bound(borders, block.position);
+    const auto wanted_bytes =
+        static_cast<std::size_t>(bytes_per_offset * static_cast<double>(block.end - first));
     cursor.blocks.push_back(
-        {{found.file, block.position, end == borders.end() ? block.position : *end}, first});
-    if (cursor.blocks.size() > 8 + blocks_max) break;
+        {{found.file, block.position, end == borders.end() ? block.position : *end}, first, wanted_bytes});
+    // The plan looks at this read and the next.
+    listed_bytes += wanted_bytes;
+    if (listed_bytes / 2 > read_bytes_max || cursor.blocks.size() > 8 + listed_blocks_max / cursors_.size())
+      break;
   }
   std::ranges::reverse(cursor.blocks);
   cursor.file = cursor.blocks.empty() ? found.file + 1 : found.file;
@@ -218,9 +229,9 @@ void ArchiveRead::read_next_block() {
 void ArchiveRead::list(ReadPlan::Needs& needs) {
   for (const Cursor& cursor : cursors_) {
     needs.begin_partition(*cursor.want);
-    auto block = cursor.blocks.rbegin();
-    while (block != cursor.blocks.rend() && needs.add(block->extent, block->offset, cursor.bytes_per_block))
-      ++block;
+    for (auto block = cursor.blocks.rbegin(); block != cursor.blocks.rend(); ++block) {
+      if (block->extent.bytes() == 0 || !needs.add(block->extent, block->offset, block->wanted_bytes)) break;
+    }
   }
 }
 

@@ -64,14 +64,14 @@ class ArchiveRead final : ReadPlan::Files {
     ReadPlan::Extent extent;
     // The partition's batches in the block begin at this offset or later.
     Offset offset = 0;
+    // Their size is estimated from their offsets, and from the partition's average message in the file.
+    std::size_t wanted_bytes = 0;
   };
   struct Cursor {
     WantedPartition* want = nullptr;
     // The files before this one have nothing more for the partition.
     std::size_t file = 0;
     std::vector<Block> blocks = {};  // the next one last
-    // The partition has this many bytes in an average block of the file.
-    std::size_t bytes_per_block = 0;
   };
   struct Found {
     std::size_t file = 0;

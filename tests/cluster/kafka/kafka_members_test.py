@@ -113,10 +113,20 @@ class KafkaMembers(WithClients):
         for client in map(self.connect, self.cluster.running()):
             until(lambda: lists_the_survivors(client), "both survivors are brokers")
 
-    def java(self, node: Node) -> Client:
+    def java(self, node: Node, version: str = "3.9.1") -> Client:
         client = self.connect(node, "messages")
-        client.ask(API_VERSIONS, 3, software="apache-kafka-java")
+        client.ask(API_VERSIONS, 3, software="apache-kafka-java", software_version=version)
         return client
+
+    def test_older_java_is_still_told_of_a_dead_member_that_has_a_rack(self) -> None:
+        """Its groups with `client.rack` rebalanced at each crash, because the racks of the replicas had changed."""
+        self.cluster.flags += ["--heartbeat", "1500", "--rack", "east"]
+        self.cluster.start(3)
+        leader = self.cluster.wait_until_whole(3)
+        next(node for node in self.cluster.nodes if node is not leader).kill()
+        newer = self.java(leader, "4.4.0")
+        until(lambda: len(self.brokers(newer)) == 2, "Java 4.4 is told of the survivors")
+        self.assertEqual(3, len(self.brokers(self.java(leader, "4.3.0"))))
 
     def test_java_is_not_told_of_a_member_that_refuses_connections(self) -> None:
         """Its share workers paused for as long as a dead leader was listed, and `listGroups` failed."""

@@ -14,14 +14,15 @@ class OpenPackedFiles : public testing::Test {
 
   // Any file will do, because the archive does not use it.
   Disk* leave_open(const ManifestPtr& listed_in, std::uint64_t file_id) {
-    std::unique_ptr<Disk> disk = memory_.folder().open("a.manifest").value();
+    std::unique_ptr<Disk> disk = folder_->open("a.manifest").value();
     Disk* const left = disk.get();
     archive_->leave_open(listed_in, file_id, std::move(disk));
     return left;
   }
 
   test::MemoryFolder memory_{test::Image()};
-  const std::unique_ptr<Archive> archive_ = Archive::open(memory_.folder(), StorageId{1}).value();
+  const std::unique_ptr<Folder> folder_ = memory_.folder();
+  const std::unique_ptr<Archive> archive_ = Archive::open(*folder_, StorageId{1}).value();
 };
 
 TEST_F(OpenPackedFiles, AreTakenByOneReadAtATime) {
