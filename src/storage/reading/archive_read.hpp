@@ -17,8 +17,8 @@
 
 namespace bellwether::storage {
 
-// What a reader thread remembers of packed files: the usage and the blocks' positions of some, and for each a bitmap
-// of its partitions, of at most 2 KiB.
+// A reader thread remembers the usage and the blocks' positions of some packed files, and for each file a bitmap of its
+// partitions, of at most 2 KiB.
 class PackedUsages {
  public:
   bool knows(const PackedFile& file) const { return bits_.contains(file.id); }

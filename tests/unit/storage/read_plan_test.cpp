@@ -28,7 +28,7 @@ class PlannedRead : public testing::Test, ReadPlan::Files {
     WantedPartition& want = picker_->wants().front();
     ReadPlan plan(*this, *picker_);
     while (!picker_->is_full()) {
-      StoredBatch batch{.offset = want.offset, .count = 1};
+      StoredBatch batch{.offset = want.offset, .count = 1, .bytes = {}};
       if (!picker_->admits(want, batch, batch_bytes)) break;
       batch.bytes = plan.load(extent_of(want.offset));
       if (batch.bytes.empty()) break;
