@@ -2,6 +2,9 @@
 if(BELLWETHER_STATIC)
   set(CMAKE_FIND_LIBRARY_SUFFIXES .a)
   add_link_options(-static-libstdc++ -static-libgcc)
+elseif(NOT BELLWETHER_SANITIZE)
+  # The programs have to run on Debian, whose libstdc++ is older than the compiler's. Debian's libraries keep using theirs.
+  add_link_options("$<$<STREQUAL:$<TARGET_PROPERTY:TYPE>,EXECUTABLE>:-static-libstdc++;LINKER:--exclude-libs=libstdc++.a>")
 endif()
 
 include(${CMAKE_CURRENT_LIST_DIR}/client_libraries.cmake)

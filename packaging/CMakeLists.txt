@@ -5,7 +5,7 @@ set(CPACK_PACKAGE_CONTACT "Bellwether's authors <packages@bellwether.invalid>")
 if(BELLWETHER_SANITIZE)
   return()  # nobody installs those
 endif()
-find_package(Python3 COMPONENTS Interpreter)
+find_package(Python3 3.15 COMPONENTS Interpreter)
 if(Python3_FOUND)
   file(GLOB own_pages CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/man/*.roff)
   add_custom_command(OUTPUT ${described}/man/bellwether-node.1
@@ -48,6 +48,8 @@ set(CPACK_DEBIAN_PACKAGE_CONTROL_STRICT_PERMISSION ON)
 find_program(DPKG_SHLIBDEPS dpkg-shlibdeps)
 if(DPKG_SHLIBDEPS)
   set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
+  # The dynamic linker may prefer the compiler's own libgcc and libstdc++, which belong to no package.
+  set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS_PRIVATE_DIRS /usr/lib/${CMAKE_LIBRARY_ARCHITECTURE})
 endif()
 # CPack would put a summary in front of every description. Without one, the first line of each is its summary.
 set(CPACK_PACKAGE_DESCRIPTION_SUMMARY "")

@@ -23,6 +23,11 @@ jobs:
       - run: apt-get update && apt-get install --yes --no-install-recommends ca-certificates git
       - uses: actions/checkout@v4
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
+          init-shell: none
+      - run: tools/setup && tools/toolchain --tests
       - run: tools/test
 
   version:
@@ -57,7 +62,7 @@ jobs:
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
-      - run: tools/setup --all
+      - run: tools/setup --all && tools/toolchain --arm64
       - run: tools/archive --arch amd64
       - run: tools/archive --arch arm64
       - run: packaging/try-archive build/archives/*.tar.gz
@@ -79,7 +84,11 @@ jobs:
       - run: apt-get update && apt-get install --yes --no-install-recommends ca-certificates dpkg-dev file git
       - uses: actions/checkout@v4
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - run: tools/setup
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
+          init-shell: none
+      - run: tools/setup && tools/toolchain
       - run: tools/package build/packages
       - run: apt-get install --yes ./build/packages/*.deb
       - run: tools/demo --bin /usr/bin --rounds 3 --interval 1

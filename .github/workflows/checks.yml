@@ -41,4 +41,5 @@ jobs:
           path: ~/.cache
           key: checks ${{ matrix.options }} ${{ github.sha }}
           restore-keys: checks ${{ matrix.options }}
+      - run: tools/setup && tools/toolchain --tests
       - run: tools/test ${{ matrix.options }}

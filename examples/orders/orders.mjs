@@ -1,4 +1,4 @@
-// A web service that logs its orders. It needs Node.js 18 and no package.
+// A web service that logs its orders. It needs Node.js 26 and no package.
 //   node orders.mjs 8080
 //   curl -X PUT -d 'two pizzas' http://127.0.0.1:8080/orders/17
 import { createServer } from "node:http";

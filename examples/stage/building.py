@@ -65,7 +65,7 @@ def cpp_program(name: str, built: pathlib.Path | None, git: str) -> pathlib.Path
     if CHECKOUT and not git:
         return built_in_checkout(target)
     if not shutil.which("cmake") or not shutil.which(os.environ.get("CXX", "c++")):
-        raise Missing("CMake or a compiler", "cmake make g++")
+        raise Missing("CMake 4.4, make or GCC 16", "cmake make gxx", "With conda-forge: micromamba")
     if not os.access(EXAMPLES, os.W_OK):
         raise BuildFailed(f"Nothing can be built in {EXAMPLES}. Copy that folder, and run the copy.")
     folder = EXAMPLES / "build"
@@ -90,8 +90,10 @@ def python_command(name: str) -> list[object]:
 
 def go_program(name: str, folder: pathlib.Path) -> pathlib.Path:
     client = next((path for path in ETCD_CLIENT_PATHS if (DEBIANS_GO_PACKAGES / "src" / path).is_dir()), None)
-    if not shutil.which("go") or not client:
-        raise Missing("Go or its client for etcd", "golang-go golang-etcd-server-dev")
+    if not shutil.which("go"):
+        raise Missing("Go 1.27", "go", "With conda-forge: micromamba")
+    if not client:
+        raise Missing("etcd's client for Go", "golang-etcd-server-dev")
     original, copy = EXAMPLES / name / f"{name}.go", folder / f"{name}.go"
     # The first line makes the compiler's errors name the original.
     copy.write_text(f"//line {original}:1\n" + original.read_text().replace(ETCD_CLIENT_PATHS[0], client))
@@ -103,7 +105,7 @@ def go_program(name: str, folder: pathlib.Path) -> pathlib.Path:
 
 def node_command(name: str) -> list[object]:
     if not succeeds("node", "-e", "fetch"):
-        raise Missing("Node.js 18 or newer", "nodejs")
+        raise Missing("Node.js 26", "nodejs=26", "With conda-forge: micromamba")
     return ["node", EXAMPLES / name / f"{name}.mjs"]
 
 

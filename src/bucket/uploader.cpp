@@ -22,7 +22,8 @@ bool Uploader::step(bool hurries) {
     has_listed_ = false;
     retry_ms_ = pause_ms_ = 0;
     replacement_ = 0;
-    error_ = probe_error_ = std::nullopt;
+    error_.reset();
+    probe_error_.reset();
     next_probe_ms_ = state.steady_ms + around_.periods.probe_every;
     around_.findings.with([](Findings& findings) { findings.leader = {}; });
     publish();

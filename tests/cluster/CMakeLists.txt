@@ -1,6 +1,6 @@
 # Real processes: one ctest test for each test method, or for a class whose tests share a cluster. Those that measure time run alone, most of the others wait most of
 # the time and run side by side.
-find_package(Python3 REQUIRED COMPONENTS Interpreter)
+find_package(Python3 3.15 REQUIRED COMPONENTS Interpreter)
 # The interpreter itself: pyenv puts a script before it, which starts as slowly as some tests run.
 execute_process(COMMAND ${Python3_EXECUTABLE} -c "import sys; print(sys.executable)"
   OUTPUT_VARIABLE python OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)

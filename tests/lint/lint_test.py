@@ -12,7 +12,7 @@ import unittest
 TOP = pathlib.Path(__file__).resolve().parents[2]
 OWN_FILES = ("tools/lint", "tools/harness/changes.py", "tools/harness/compile_flags.py", "tools/harness/includes.py")
 UNITY = "build/release/src/CMakeFiles/node.dir/Unity/unity_0_cxx.cxx"
-CLANG_TIDY = shutil.which("clang-tidy-16")
+CLANG_TIDY = shutil.which("clang-tidy-22")
 JSONSCHEMA = pathlib.Path("/usr/bin/jsonschema")
 OPENAPI_SCHEMAS = pathlib.Path("/usr/share/openapi-specification")
 
@@ -126,7 +126,7 @@ class Lint(unittest.TestCase):
         command = "c++ -DNAME=1 -I/own -isystem /library -O3 -Wno-tsan -include /b/cmake_pch.hxx -std=c++20 -c x.cxx"
         self.write("build/release/compile_commands.json",
                    json.dumps([{"directory": "/", "command": command, "file": str(self.top / UNITY)}]))
-        self.install("clang-tidy-16")
+        self.install("clang-tidy-22")
         given = self.lint().stdout
         self.assertIn(" -- -DNAME=1 -I/own -isystem/library -std=c++20 ", given)
 
@@ -136,9 +136,9 @@ class Lint(unittest.TestCase):
         self.write("src/box.hpp", "template <typename T> struct Box {};\n")
         self.write("src/boxes.cpp", '#include "src/box.hpp"\nBox<int> box;\n')
         self.write("build/release/compile_commands.json", "[]")
-        self.install("clang-tidy-16")
+        self.install("clang-tidy-22")
         groups = {frozenset(re.findall(r"src/(\w+\.[ch]pp)", line)): "-analyzer-opt-analyze-headers" in line
-                  for line in self.lint().stdout.splitlines() if line.startswith("clang-tidy-16 ")}
+                  for line in self.lint().stdout.splitlines() if line.startswith("clang-tidy-22 ")}
         self.assertEqual({frozenset({"box.hpp", "boxes.cpp", "plain.hpp"}): True, frozenset({"plain.cpp"}): False},
                          groups)
 
@@ -148,8 +148,8 @@ class Lint(unittest.TestCase):
         self.exempt(*OWN_FILES, "src/old.hpp")
         self.write("build/release/compile_commands.json", "[]")
         calls, finding = self.top.parent / "calls", self.top.parent / "finding"
-        self.install("clang-tidy-16")
-        (self.programs / "clang-tidy-16").write_text(f"#!/bin/sh\necho >>{calls}\n[ ! -e {finding} ] || echo wrong\n")
+        self.install("clang-tidy-22")
+        (self.programs / "clang-tidy-22").write_text(f"#!/bin/sh\necho >>{calls}\n[ ! -e {finding} ] || echo wrong\n")
 
         def status_and_calls():
             return self.lint().returncode, len(calls.read_text())
@@ -169,7 +169,7 @@ class Lint(unittest.TestCase):
         self.write("tools/changed-files", f"#!/bin/sh\nprintf '%s\\n' {' '.join(changed)}\n")
         (self.top / "tools/changed-files").chmod(0o755)
         self.write("build/release/compile_commands.json", "[]")
-        self.install("clang-tidy-16")
+        self.install("clang-tidy-22")
         said = self.lint("--changed", "HEAD").stdout
         self.assertCountEqual(changed[:300], re.findall(r'"name": "(.+?)"', said))
         self.assertIn("changed files: src/300.cpp", said)
@@ -184,8 +184,8 @@ class Lint(unittest.TestCase):
         self.write("build/release/compile_commands.json",
                    json.dumps([{"command": f"c++ -I{self.top}/src", "file": f"{self.top}/src/high/near.cpp"}]))
         calls = self.top.parent / "calls"
-        self.install("clang-tidy-16")
-        (self.programs / "clang-tidy-16").write_text(f'#!/bin/sh\necho "$*" >>{calls}\n')
+        self.install("clang-tidy-22")
+        (self.programs / "clang-tidy-22").write_text(f'#!/bin/sh\necho "$*" >>{calls}\n')
         self.lint()
         for name, reached in {"low/deep.hpp": {"deep", "middle", "near"}, "high/far.cpp": {"far"},
                               "high/boxes.cpp": {"boxes", "box"}}.items():
@@ -194,9 +194,9 @@ class Lint(unittest.TestCase):
             self.assertEqual(0, self.lint().returncode)
             self.assertEqual(reached, set(re.findall(r"(\w+)\.[ch]pp", calls.read_text())) - {"UnifiedSource"})
 
-    @unittest.skipUnless(CLANG_TIDY, "needs clang-tidy-16")
+    @unittest.skipUnless(CLANG_TIDY, "needs clang-tidy-22")
     def test_clang_tidy_runs_the_checks_of_its_configuration_file(self):
-        (self.programs / "clang-tidy-16").symlink_to(CLANG_TIDY)
+        (self.programs / "clang-tidy-22").symlink_to(CLANG_TIDY)
         self.write("build/release/compile_commands.json", "[]")
         self.write("src/wrong.cpp", "double half(int n) { return 1.0 * (n / 2); }\n"
                                     "int null() { int* p = nullptr; return *p; }\n"

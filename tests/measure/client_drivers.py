@@ -60,10 +60,8 @@ def installed(package: str, *installer: str) -> pathlib.Path:
 def skip_without_installer(client: str) -> None:
     if client in PYTHON_MEMBERS and subprocess.run([*PIP[:3], "--version"], capture_output=True).returncode:
         raise unittest.SkipTest("pip is not installed")
-    # Newer releases of Go download the toolchain that the client needs.
-    if client == "franz-go" and not (
-            shutil.which("go") and subprocess.check_output(["go", "env", "GOTOOLCHAIN"]).strip()):
-        raise unittest.SkipTest("Go 1.21 or newer is not installed")
+    if client == "franz-go" and not shutil.which("go"):
+        raise unittest.SkipTest("Go is not installed; tools/toolchain --tests brings it")
 
 
 def confluent_kafka_path() -> pathlib.Path:

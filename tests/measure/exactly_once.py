@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Whether each input has exactly one output, while the leader and the programs themselves are killed. The programs
 share one cluster, and only a `Copier` may exit by itself. Needs python3-confluent-kafka, pip, Java, Maven, Go,
-PostgreSQL and Node.js 22, and downloads the programs. A run that fails keeps its logs.
+PostgreSQL and Node.js, and downloads the programs. A run that fails keeps its logs.
 """
 import random
 import time

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Share groups beside Apache Kafka: three nodes each on loopback, in turns, with workers of franz-go.
 
-Needs Go 1.25, Java and Maven for Kafka, and 10 GB below TMPDIR. docs/internals/measuring.md describes the method."""
+Needs Go, Java and Maven for Kafka, and 10 GB below TMPDIR. docs/internals/measuring.md describes the method."""
 import argparse
 import contextlib
 import itertools

@@ -2,7 +2,7 @@
 if(BELLWETHER_SANITIZE)
   return()
 endif()
-find_package(Python3 REQUIRED COMPONENTS Interpreter)
+find_package(Python3 3.15 REQUIRED COMPONENTS Interpreter)
 add_test(NAME shipping.abi COMMAND Python3::Interpreter ${PROJECT_SOURCE_DIR}/tools/abi $<TARGET_FILE:bellwether_shared>)
 add_test(NAME shipping.reference COMMAND Python3::Interpreter ${PROJECT_SOURCE_DIR}/tools/reference)
 add_test(NAME shipping.tools COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/tools_test.py)

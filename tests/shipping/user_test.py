@@ -17,7 +17,7 @@ BUILD = pathlib.Path(os.environ.get("BELLWETHER_BUILD", TOP / "build/release"))
 PROGRAMS = pathlib.Path(os.environ.get("BELLWETHER_BIN", BUILD / "bin"))
 USER = TOP / "tests/shipping/user"
 MAJOR, MINOR, PATCH = map(int, re.findall(r"#define \w+ (\d+)", (TOP / "include/bellwether/version.hpp").read_text()))
-OTHER_COMPILER = f"-DCMAKE_CXX_COMPILER={shutil.which('clang++') or 'g++'}"
+OTHER_COMPILER = f"-DCMAKE_CXX_COMPILER={shutil.which('clang++-22') or 'g++'}"
 WITHOUT_EXCEPTIONS = "-DCMAKE_CXX_FLAGS=-fno-exceptions -fno-rtti"
 
 

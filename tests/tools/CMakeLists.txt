@@ -1,4 +1,4 @@
-find_package(Python3 REQUIRED COMPONENTS Interpreter)
+find_package(Python3 3.15 REQUIRED COMPONENTS Interpreter)
 add_test(NAME tools.version COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/version_test.py)
 add_test(NAME tools.runner COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/runner_test.py)
 # The selection asks Ninja for the inputs of each program.
@@ -8,6 +8,6 @@ if(CMAKE_GENERATOR STREQUAL Ninja)
     ENVIRONMENT "BELLWETHER_BUILD=${PROJECT_BINARY_DIR};PYTHONPATH=${PROJECT_SOURCE_DIR}/tools:${PROJECT_SOURCE_DIR}/tests/cluster")
 endif()
 file(CONFIGURE OUTPUT dropped_result.cpp CONTENT "#include <base/result.hpp>\nbellwether::Result<void> save();\nvoid drop() { save(); }\n")
-add_test(NAME tools.dropped_result COMMAND ${CMAKE_CXX_COMPILER} -std=c++20 -fsyntax-only -I${PROJECT_SOURCE_DIR}/src
+add_test(NAME tools.dropped_result COMMAND ${CMAKE_CXX_COMPILER} -std=c++23 -fsyntax-only -I${PROJECT_SOURCE_DIR}/src
   -I$<TARGET_PROPERTY:bellwether_expected,INTERFACE_INCLUDE_DIRECTORIES> dropped_result.cpp)
 set_tests_properties(tools.dropped_result PROPERTIES PASS_REGULAR_EXPRESSION "nodiscard")

@@ -1,1 +1,1 @@
-"""Real nodes in real processes, for the cluster tests and the demo. Needs Python 3.11's standard library only."""
+"""Real nodes in real processes, for the cluster tests and the demo. Needs Python's standard library only."""

@@ -51,4 +51,4 @@ class CompileFlags:
     def of(self, path: pathlib.Path) -> tuple[str, ...]:
         if path in self._flags:
             return self._flags[path]
-        return next((self._in_folder[folder] for folder in path.parents if folder in self._in_folder), ("-std=c++20",))
+        return next((self._in_folder[folder] for folder in path.parents if folder in self._in_folder), ("-std=c++23",))

@@ -232,11 +232,12 @@ class Image(unittest.TestCase):
         until(server.objects, "the backup arrives")
 
     def test_a_clone_is_built_by_its_own_scripts(self):
-        """Stand-ins replace the two scripts, because compiling takes many minutes."""
+        """Stand-ins replace the three scripts, because compiling takes many minutes."""
         shutil.copytree(self.archives, self.folder / "compiled")
         shutil.copy(ROOT / ".dockerignore", self.folder)
         (self.folder / "tools").mkdir()
-        scripts = {"setup": "ln -s /bin/true /usr/local/bin/apt-get", "archive": '[ $JOBS = 1 ] && cp compiled/* "$1"'}
+        scripts = {"setup": "ln -s /bin/true /usr/local/bin/apt-get", "toolchain": "true",
+                   "archive": '[ $JOBS = 1 ] && cp compiled/* "$1"'}
         for name, text in scripts.items():
             (self.folder / "tools" / name).write_text(f"#!/bin/sh\n{text}\n")
             (self.folder / "tools" / name).chmod(0o755)

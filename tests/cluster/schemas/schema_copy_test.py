@@ -136,7 +136,7 @@ class SchemaCopy(ClusterTest):
         self.check_old_payments(21, 22)
 
     @thorough("it downloads Apicurio, and Java is slow to start")
-    @unittest.skipUnless(shutil.which("java") and shutil.which("mvn"), "tools/setup --all brings Java and Maven")
+    @unittest.skipUnless(shutil.which("java") and shutil.which("mvn"), "Java or Maven is not installed")
     def test_imports_from_apicurio(self) -> None:
         with apicurio.running() as url:
             source = Registry(url)

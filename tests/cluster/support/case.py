@@ -46,7 +46,7 @@ def with_apache_kafka(test):
     """Marks a class that runs Apache Kafka or its Java client."""
     test.thorough = "it downloads Kafka's jars, and Java is slow to start"
     return unittest.skipUnless(shutil.which("javac") and shutil.which("mvn"),
-                               "a JDK and Maven are not installed; tools/setup --all brings them")(test)
+                               "a JDK and Maven are not installed; tools/toolchain --tests brings them")(test)
 
 
 def in_virtual_machines(test):

@@ -121,7 +121,8 @@ class Builder:
     def build(self, context: pathlib.Path, *options: str) -> BuiltImage:
         # The OCI format has no health check.
         name = self.buildah("build", "--isolation", "chroot", "--format", "docker", "--pull-never", "--build-arg",
-                            f"BASE={BASE}", "--file", ROOT / "deploy/Dockerfile", *options, context).split()[-1]
+                            f"BASE={BASE}", "--build-arg", f"BUILDER={BASE}", "--file", ROOT / "deploy/Dockerfile",
+                            *options, context).split()[-1]
         return BuiltImage(pathlib.Path(self.buildah("mount", self.buildah("from", "--pull-never", name))),
                           json.loads(self.buildah("inspect", "--type", "image", name))["Docker"]["config"])
 

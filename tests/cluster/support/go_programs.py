@@ -16,7 +16,7 @@ MOVED = {"clientv3": "client/v3", "contrib/recipes": "client/v3/experimental/rec
          "etcdserver/etcdserverpb": "api/etcdserverpb", "etcdserver/api": "server/etcdserver/api"}
 
 needs_etcd_client = unittest.skipUnless(
-    IS_HERE, "etcd's client for Go is missing (Debian: golang-go, golang-etcd-server-dev)")
+    IS_HERE, "Go or its client for etcd is missing (Debian: golang-etcd-server-dev)")
 
 
 def with_installed_paths(source: str) -> str:

@@ -1,6 +1,6 @@
 module applications
 
-go 1.19
+go 1.27
 
 require github.com/hashicorp/consul/api v1.29.4
 
