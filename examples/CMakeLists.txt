@@ -1,5 +1,6 @@
 # The examples in C++. README.md says how to build them.
 cmake_minimum_required(VERSION 4.4)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
 project(bellwether_examples LANGUAGES CXX)
 
 set(BELLWETHER_GIT "" CACHE STRING "A git URL to build the library from; without it the installed library is used")

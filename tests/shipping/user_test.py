@@ -144,7 +144,7 @@ class Included(UserTest):
         self.assertEqual([], [name for name in changed if not may_change.match(name)])
 
         [(source, alone)] = self.commands_of("alone").items()
-        self.assertEqual({"-isystem", str(TOP / "include"), "-std=gnu++20"}, self.commands_of("with")[source] ^ alone)
+        self.assertEqual({"-isystem", str(TOP / "include")}, self.commands_of("with")[source] ^ alone)
         self.assertEqual(["bellwether"], os.listdir(TOP / "include"))
 
         run("cmake", "--install", self.folder / "with", "--prefix", self.folder / "prefix")

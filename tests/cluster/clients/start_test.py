@@ -25,7 +25,7 @@ class FirstProgram(SharedClusterTest):
     def test_in_python(self) -> None:
         self.check("first.py", sys.executable)
 
-    @unittest.skipUnless(shutil.which("go"), "Go is not installed (Debian: golang-go)")
+    @unittest.skipUnless(shutil.which("go"), "Go is not installed; tools/toolchain --tests brings it")
     def test_in_go(self) -> None:
         # With an empty cache Go first compiles its standard library, which can outlast the wait for the program.
         subprocess.run(["go", "build", "-o", os.devnull, "first.go"], cwd=TOP / "examples/first", check=True)

@@ -1,5 +1,6 @@
 # A user's project, which has its own ideas of everything. CHECKOUT is a folder to include, and FIND the arguments of find_package.
 cmake_minimum_required(VERSION 4.4)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
 project(user LANGUAGES CXX)
 
 add_compile_options(-Wall -Wextra -Wpedantic -Wconversion -Wshadow -Werror)
