@@ -2,9 +2,11 @@
 if(BELLWETHER_STATIC)
   set(CMAKE_FIND_LIBRARY_SUFFIXES .a)
   add_link_options(-static-libstdc++ -static-libgcc)
-elseif(NOT BELLWETHER_SANITIZE)
-  # The programs have to run on Debian, whose libstdc++ is older than the compiler's. Debian's libraries keep using theirs.
-  add_link_options("$<$<STREQUAL:$<TARGET_PROPERTY:TYPE>,EXECUTABLE>:-static-libstdc++;LINKER:--exclude-libs=libstdc++.a>")
+else()
+  # Debian's libstdc++ is older than the compiler's, so the installation brings a copy (packaging/CMakeLists.txt). Linking it
+  # statically would give Debian's libraries a second one, and std::call_once would crash inside libprotobuf.
+  # CMAKE_INSTALL_RPATH would add an empty entry to the programs in the build folder, which stands for the working directory.
+  add_link_options("$<$<STREQUAL:$<TARGET_PROPERTY:TYPE>,EXECUTABLE>:LINKER:-rpath,$ORIGIN/../libexec/bellwether>")
 endif()
 
 include(${CMAKE_CURRENT_LIST_DIR}/client_libraries.cmake)

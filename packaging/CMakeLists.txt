@@ -31,6 +31,15 @@ install(DIRECTORY ${PROJECT_SOURCE_DIR}/docs DESTINATION share/doc/bellwether)  
 install(FILES ${PROJECT_SOURCE_DIR}/LICENSE DESTINATION share/doc/bellwether RENAME copyright)
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/deploy/ DESTINATION share/doc/bellwether/examples)
 
+# The programs look for the compiler's libstdc++ in this folder (cmake/libraries.cmake).
+execute_process(COMMAND ${CMAKE_CXX_COMPILER} -print-file-name=libstdc++.so OUTPUT_VARIABLE runtime OUTPUT_STRIP_TRAILING_WHITESPACE)
+if(NOT BELLWETHER_STATIC AND IS_ABSOLUTE "${runtime}")
+  file(MAKE_DIRECTORY ${described})
+  execute_process(COMMAND ${CMAKE_STRIP} -o ${described}/libstdc++.so.6 ${runtime} COMMAND_ERROR_IS_FATAL ANY)
+  install(FILES ${described}/libstdc++.so.6 DESTINATION libexec/bellwether)
+  install(FILES /usr/share/doc/libstdc++6/copyright DESTINATION share/doc/bellwether RENAME copyright.libstdc++ OPTIONAL)
+endif()
+
 include(library/library.cmake)
 
 # One Debian package for each component of the installation.
