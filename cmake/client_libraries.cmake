@@ -1,4 +1,6 @@
 # The libraries that the client library stands on. Each comes from the system, and one message names all that are missing.
+
+# Every build includes this file, also one inside another project, so the compiler is checked here.
 if((CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 16)
     OR (CMAKE_CXX_COMPILER_ID STREQUAL Clang AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 22))
   message(FATAL_ERROR "Bellwether needs GCC 16 or clang 22, but ${CMAKE_CXX_COMPILER} has version ${CMAKE_CXX_COMPILER_VERSION}. "
