@@ -117,7 +117,7 @@ bool Program::listen() {
   listens_on_ = listener_->address().to_string();
   Languages languages = make_languages_(service_, io_.get_executor());
   companion_ = std::move(languages.companion);
-  services_in_use_ = std::move(languages.services_in_use);
+  limits_in_use_ = std::move(languages.limits_in_use);
   listener_->speak_http(std::move(languages.http));
   listener_->speak_http2(std::move(languages.http2));
   syslog_ = std::move(languages.syslog);
@@ -333,7 +333,9 @@ void Program::start_node() {
                                "at the limit, the largest user gives way",
                                state::Evictions{use.evicted, "one of " + use.last_evicted},
                                use.largest_user};
-    return std::vector{connections, services_in_use_(store)};
+    std::vector<LimitUse> uses = limits_in_use_(store);
+    uses.insert(uses.begin(), connections);
+    return uses;
   };
   events.on_revoked = [this] { asio::post(io_, [this] { listener_->close_to_former(*options_.keyring); }); };
   events.drain_syslog = [this](std::function<void()> announce_stop) {

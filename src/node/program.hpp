@@ -55,7 +55,7 @@ class Program {
     std::function<std::error_code(const asio::ip::udp::endpoint&, asio::ip::udp::socket* dns)>
         open_syslog_udp;
     std::shared_ptr<void> companion;  // lives as long as the program
-    std::function<LimitUse(const state::Store&)> services_in_use;
+    OtherLimits limits_in_use;
     SecurityWatch::Notes dns_notes;
     std::function<void(metrics::Exposition&)> tell_metrics;
   };
@@ -102,7 +102,7 @@ class Program {
   // The packaged unit says so, because it has no terminal and stops the node with SIGTERM.
   const bool is_sigint_deliberate_;
   DataPlaces places_;
-  std::function<LimitUse(const state::Store&)> services_in_use_;
+  OtherLimits limits_in_use_;
   asio::signal_set signals_{io_};
   std::optional<StopDeadline> stop_deadline_;
   asio::signal_set rotations_{io_};

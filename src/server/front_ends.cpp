@@ -19,6 +19,7 @@
 #include "api/kafka/server.hpp"
 #include "api/problems/monitor.hpp"
 #include "api/registry/front_end.hpp"
+#include "api/registry/usage_meter.hpp"
 #include "api/syslog/server.hpp"
 
 namespace bellwether::server {
@@ -35,9 +36,31 @@ syslog::Settings syslog_settings(const node::Options& options) {
   return settings;
 }
 
-node::LimitUse services_in_use(const state::Store& store) {
-  return {"services", "services", catalog::count_services(store), catalog::Registry::services_max,
-          "deregister unused services"};
+node::OtherLimits limits_in_use(service::Service& service, std::uint64_t store_bytes_max) {
+  return [&service, store_bytes_max, meter = registry::UsageMeter()](const state::Store& store) mutable {
+    const registry::Usage schemas = meter.measure(store, service.workers());
+    std::vector<node::LimitUse> uses = {
+        {"services", "services", catalog::count_services(store), catalog::Registry::services_max,
+         "deregister unused services"},
+        {"schema_bytes", "schemas", schemas.bytes, registry::registry_bytes_max(store_bytes_max),
+         "delete unused versions permanently, or raise --store-bytes on every member"},
+        {"schema_ids", "schema ids", schemas.ids, registry::ids_max,
+         "delete unused versions permanently, and then call DELETE /schemas?unused=true"},
+        {.label = "subject_versions",
+         .noun = "versions of a schema subject",
+         .used = schemas.longest_subject.versions,
+         .max = registry::subject_versions_max,
+         .advice = "permanently delete unused versions of the subject that the member's log names",
+         .largest_user = schemas.longest_subject.name}};
+    // The store's own warning begins only when registrations are already refused. A cluster without schemas needs no
+    // earlier one.
+    if (schemas.ids > 0) {
+      uses.push_back({"schema_store_bytes", "a store that accepts new schemas", store.bytes(),
+                      registry::filled_store_bytes_max(store_bytes_max),
+                      "delete keys, or raise --store-bytes on every member"});
+    }
+    return uses;
+  };
 }
 
 void tell_dns_metrics(const dns::Server& dns, metrics::Exposition& exposition) {
@@ -84,7 +107,7 @@ node::Program::Languages make_languages(const node::Options& options, service::S
           .open_dns_udp = std::bind_front(&dns::Server::open_udp, dns),
           .open_syslog_udp = std::bind_front(&syslog::Server::open_udp, syslog),
           .companion = std::move(checker),
-          .services_in_use = services_in_use,
+          .limits_in_use = limits_in_use(service, options.store_bytes),
           .dns_notes = [dns] { return dns->notes(); },
           .tell_metrics =
               [dns, problems](auto& exposition) {

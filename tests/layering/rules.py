@@ -24,6 +24,7 @@ MAY_INCLUDE = {
     "settings": {"base", "access", "protocol", "codec", "transport"},
     "json_input": {"base", "protocol", "records", "settings"},
     "schema": {"base"},
+    "registry_state": {"base", "protocol", "state", "schema"},
     "tracing": {"base", "transport", "settings"},
     "bucket": {"base", "access", "protocol", "codec", "state", "storage", "backup", "transport", "settings"},
     "client": {"base", "access", "protocol", "codec", "records", "transport"},
@@ -31,7 +32,7 @@ MAY_INCLUDE = {
     "library": {"base", "access", "protocol", "codec", "transport", "settings", "client", "bellwether"},
     "producer": {"base", "protocol", "settings", "client"},
     "ctl": {"base", "access", "protocol", "codec", "records", "state", "replication", "storage", "backup", "transport", "settings",
-            "client", "json_input", "bucket"},
+            "client", "json_input", "bucket", "registry_state"},
     "service": {"base", "access", "protocol", "state", "transport", "settings"},
     "login": {"base", "access", "codec", "storage", "transport", "settings", "service"},
     "node": {"base", "access", "metrics", "protocol", "codec", "election", "state", "replication", "storage", "transport", "settings",
@@ -51,7 +52,8 @@ FRONT_ENDS = {
     "api/problems": {"base", "metrics", "protocol", "state", "settings", "service", "api/catalog", "api/consul"},
     "api/grpc": {"base", "transport", "tracing"},
     "api/etcd": {"base", "access", "protocol", "state", "transport", "settings", "service", "api/http", "api/grpc"},
-    "api/registry": {"base", "access", "protocol", "state", "transport", "schema", "service", "api/http"},
+    "api/registry": {"base", "access", "protocol", "state", "transport", "schema", "service", "api/http",
+                     "registry_state"},
     "api/syslog": {"base", "access", "protocol", "transport", "service"},
     "api/kafka": {"base", "access", "protocol", "state", "records", "transport", "service"},
 }
@@ -131,12 +133,16 @@ ALIAS_COMMENT_OR_STRING = re.compile(r'^using \w+ = \w+;$|//.*|"(?:\\.|[^"\\\n])
 
 INCLUDE = re.compile(r'^\s*#\s*include\s*([<"])([^>"]+)[>"]', re.MULTILINE)
 CODEC_FILES = ("codec*", "frame*", "json*", "*_codec*", "*_json*")
+# The schema registry's stored form, which bellwetherctl reads in a backup.
+REGISTRY_STATE_FILES = ("api/registry/keys", "api/registry/records", "api/registry/view")
 
 
 def layer_of(path):
     """src/protocol/frame.hpp -> codec, src/node/reading/tails.hpp -> node/reading; a path that includes use, protocol/frame.hpp,
     is understood as well."""
     parts = path.removeprefix("src/").split("/")
+    if "/".join(parts).rpartition(".")[0] in REGISTRY_STATE_FILES:
+        return "registry_state"
     if "/".join(parts[:2]) in INSIDE_NODE | FRONT_ENDS:
         return "/".join(parts[:2])
     if parts[0] == "protocol" and any(fnmatch.fnmatch(parts[-1], name) for name in CODEC_FILES):

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "api/registry/keys.hpp"
+#include "api/registry/limits.hpp"
 #include "base/size_text.hpp"
 
 namespace bellwether::registry {
@@ -84,9 +85,9 @@ command::Transaction Edit::transaction() const {
 }
 
 Checked<void> check_registry_size(const View& view, const Edit& edit, std::uint64_t store_bytes_max) {
-  if (view.size_of(keys::root).bytes + edit.added_bytes() <= store_bytes_max / 4) return {};
+  if (view.size_of(keys::root).bytes + edit.added_bytes() <= registry_bytes_max(store_bytes_max)) return {};
   return reject(Code::full,
-                "the registry would exceed " + size_in_words(store_bytes_max / 4) +
+                "the registry would exceed " + size_in_words(registry_bytes_max(store_bytes_max)) +
                     ", a quarter of --store-bytes; delete versions permanently, or raise --store-bytes",
                 ErrorCode::store_full);
 }

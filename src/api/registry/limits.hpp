@@ -13,6 +13,11 @@ constexpr std::size_t reference_name_bytes_max = 1024;
 // Soft-deleted versions count, too.
 constexpr std::size_t subject_versions_max = 1'000;
 constexpr std::size_t ids_max = 100'000;
+constexpr std::uint64_t registry_bytes_max(std::uint64_t store_bytes_max) { return store_bytes_max / 4; }
+// A registration may fill the store up to this size.
+constexpr std::uint64_t filled_store_bytes_max(std::uint64_t store_bytes_max) {
+  return store_bytes_max / 5 * 4;
+}
 // Clients keep ids and version numbers in signed integers of 32 bits.
 constexpr std::uint32_t number_max = 0x7fff'ffff;
 

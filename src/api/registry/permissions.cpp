@@ -9,13 +9,6 @@ namespace {
 
 using access::Right;
 
-// Returns nullopt for a shared subject. Serializers name those after a record or an imported file.
-std::optional<std::string_view> topic_of_subject(std::string_view subject) {
-  const std::size_t dash = subject.rfind('-');
-  if (dash == std::string_view::npos || subject.ends_with(".proto")) return std::nullopt;
-  return subject.substr(0, dash);
-}
-
 std::optional<ErrorAnswer> refuse_action(const service::GrantPtr& grant, Action action,
                                          std::optional<std::string_view> topic) {
   const auto refuse_right = [&](Right right) {

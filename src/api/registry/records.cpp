@@ -33,6 +33,12 @@ FieldReader reader_of(std::string_view bytes) { return FieldReader(std::as_bytes
 
 }  // namespace
 
+std::optional<std::string_view> topic_of_subject(std::string_view subject) {
+  const std::size_t dash = subject.rfind('-');
+  if (dash == std::string_view::npos || subject.ends_with(".proto")) return std::nullopt;
+  return subject.substr(0, dash);
+}
+
 std::string_view name_of(schema::Format format) { return format_names.at(static_cast<std::size_t>(format)); }
 std::string_view name_of(Level level) { return level_names.at(static_cast<std::size_t>(level)); }
 std::string_view name_of(Mode mode) { return mode_names.at(static_cast<std::size_t>(mode)); }

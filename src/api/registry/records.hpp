@@ -65,6 +65,9 @@ struct Config {
   friend bool operator==(const Config&, const Config&) = default;
 };
 
+// Returns nullopt for a shared subject. Serializers name those after a record or an imported file (SR14).
+std::optional<std::string_view> topic_of_subject(std::string_view subject);
+
 std::string_view name_of(schema::Format format);
 std::string_view name_of(Level level);
 std::string_view name_of(Mode mode);

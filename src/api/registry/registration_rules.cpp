@@ -83,7 +83,7 @@ Checked<SchemaId> choose_id(const View& view, std::span<const Version> versions,
 
 // The last fifth of the store is kept for locks and leases (SR12).
 Checked<void> check_store_size(const View& view, const Edit& edit, std::uint64_t store_bytes_max) {
-  if (view.store_bytes() + edit.added_bytes() <= store_bytes_max / 5 * 4)
+  if (view.store_bytes() + edit.added_bytes() <= filled_store_bytes_max(store_bytes_max))
     return check_registry_size(view, edit, store_bytes_max);
   return reject(Code::full,
                 "the key-value store would be more than 80% full; delete keys, or raise --store-bytes",

@@ -16,6 +16,7 @@ from harness import processes
 from harness.curl import curl
 from harness.waiting import until
 from preload import preloaded
+from registry_calls import Registry
 from small_kafka import Connection
 from small_kafka_groups import Member
 from small_kafka_transactions import Transactor
@@ -175,6 +176,22 @@ class Doctor(ClusterTest):
         self.see("limit-near", "Delete keys")
         self.ctl("delete a")
         self.see_health()
+
+    def test_a_registry_near_its_limits(self) -> None:
+        node = self.cluster.add_node("--store-bytes", "1M")
+        registry = Registry.at(node)
+        registry.register("big-value", {"title": "t" * 220_000}, "JSON")
+        self.see("limit-near", "Delete unused versions permanently")
+        for query in ("", "?permanent=true"):
+            registry.call("DELETE", f"/subjects/big-value{query}")
+        self.see_health()
+        for key in "ab":
+            self.ctl(f"put {key}", b"v" * 350_000)
+        self.see("limit-near", "Delete keys")
+        registry.register("small-value", '"int"')
+        for sample in ('used{limit="schema_ids"} 2', 'max{limit="schema_ids"} 100000',
+                       'used{limit="subject_versions"} 1', 'max{limit="subject_versions"} 1000'):
+            self.assertIn(f"bellwether_limit_{sample}\n".encode(), registry.send("GET", "/metrics").body)
 
     def test_a_transaction_that_holds_back_a_group(self) -> None:
         """The manual once advised to shift such a group, which skipped a good message."""

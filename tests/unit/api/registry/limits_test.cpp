@@ -3,6 +3,7 @@
 
 #include "api/registry/keys.hpp"
 #include "api/registry/parsed_schemas.hpp"
+#include "api/registry/usage_meter.hpp"
 #include "fixture.hpp"
 #include "schema/limits.hpp"
 
@@ -47,6 +48,30 @@ TEST_F(Limits, AChainOfReferencesHas100Schemas) {
   };
   for (std::size_t at = 1; at <= schema::limits::schemas_max; ++at) ASSERT_EQ(link(at).code(), 200);
   EXPECT_THAT(link(schema::limits::schemas_max + 1).message(), HasSubstr("more than 100 schemas"));
+}
+
+TEST_F(Limits, TheMeterFindsTheLongestSubjectAndCountsManyVersionsOnAWorker) {
+  UsageMeter meter;
+  const auto measure = [&] { return meter.measure(node.keys.store, held); };
+  EXPECT_EQ(measure().bytes, 0);
+  for (const char* doc : {"1", "2", "3"}) add("b", avro_record(doc));
+  add("a", avro_record("1"));
+  add("c", avro_record("4"));
+  remove("/subjects/b");
+  EXPECT_EQ(measure().ids, 4);
+  EXPECT_EQ(measure().bytes, node.keys.store.bytes());
+  EXPECT_EQ(measure().longest_subject.name, "b");
+  EXPECT_EQ(measure().longest_subject.versions, 3);
+
+  held.small.records = 1;
+  measure();
+  EXPECT_EQ(held.waiting(), 0) << "nothing has changed";
+  remove("/subjects/b?permanent=true");
+  measure();
+  EXPECT_EQ(measure().longest_subject.versions, 3);
+  EXPECT_EQ(held.run_all(), 1);
+  EXPECT_EQ(measure().longest_subject.versions, 1);
+  EXPECT_EQ(measure().ids, 4) << "an unused id still counts";
 }
 
 TEST_F(Limits, ASubjectHas1000VersionsWithTheDeletedOnes) {
