@@ -2,9 +2,10 @@
 add_library(ctl_decisions STATIC jobs/plan.cpp jobs/record.cpp cluster/member_choice.cpp cluster/diagnosis.cpp
   access/connection_drain.cpp access/jwt_view.cpp topics/window_translation.cpp)
 target_link_libraries(ctl_decisions PUBLIC settings state nlohmann_json::nlohmann_json)
-add_library(ctl_schemas STATIC schemas/decoded_fields.cpp schemas/import_mode.cpp schemas/registry_api.cpp schemas/registry_contents.cpp
-  schemas/schema_copy.cpp schemas/value_decoder.cpp)
-target_link_libraries(ctl_schemas PUBLIC transport nlohmann_json::nlohmann_json)
+add_library(ctl_schemas STATIC schemas/backup_schemas.cpp schemas/decoded_fields.cpp schemas/import_mode.cpp schemas/lone_surrogates.cpp
+  schemas/registry_api.cpp schemas/registry_contents.cpp schemas/schema_copy.cpp schemas/schema_restore.cpp schemas/value_decoder.cpp
+  schemas/version_import.cpp)
+target_link_libraries(ctl_schemas PUBLIC registry_state transport nlohmann_json::nlohmann_json)
 # bellwether-bench uses a saved login, too.
 add_library(ctl_login STATIC defaults.cpp access/login_relay.cpp access/login_renewal.cpp access/private_file.cpp access/saved_login.cpp)
 target_link_libraries(ctl_login PRIVATE ctl_decisions storage transport PUBLIC settings)
@@ -31,7 +32,8 @@ add_executable(bellwetherctl
   topics/append_command.cpp topics/bench_command.cpp topics/group_commands.cpp topics/group_reset.cpp topics/group_view.cpp
   topics/job_retention.cpp topics/queue_restore.cpp topics/queue_view.cpp
   topics/message_line.cpp topics/message_printer.cpp topics/tail_command.cpp topics/topic_commands.cpp topics/topic_export.cpp topics/topic_file.cpp
-  topics/topic_import.cpp topics/topic_options.cpp topics/topic_restore.cpp topics/topic_writer.cpp topics/transactions_command.cpp)
+  topics/topic_import.cpp topics/topic_options.cpp topics/topic_restore.cpp topics/topic_schema_restore.cpp
+  topics/topic_writer.cpp topics/transactions_command.cpp)
 target_link_libraries(bellwetherctl PRIVATE ctl_decisions ctl_login ctl_schemas bucket backup client json_input records settings storage version nlohmann_json::nlohmann_json)
 bellwether_runs_once(ctl_decisions)
 bellwether_runs_once(ctl_login)

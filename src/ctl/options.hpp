@@ -228,6 +228,7 @@ struct Options {
 
   bool no_retention = false;           // restore
   bool no_groups = false;              // restore
+  bool no_schemas = false;             // restore
   backup::SkipRule skip_rule;          // restore, recover
   bool accept_clock = false;           // restore, recover
   bool accept_loss = false;            // recover

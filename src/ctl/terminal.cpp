@@ -14,6 +14,7 @@
 namespace bellwether::ctl {
 namespace {
 
+constexpr std::array interrupt_signals{SIGINT, SIGTERM, SIGHUP};
 std::atomic<bool> interrupted{false};
 
 void on_interrupt(int) { interrupted = true; }
@@ -66,7 +67,18 @@ bool Terminal::wait(std::chrono::milliseconds how_long) const {
 void catch_interrupts() {
   struct sigaction action {};
   action.sa_handler = on_interrupt;
-  for (const int signal : {SIGINT, SIGTERM, SIGHUP}) ::sigaction(signal, &action, nullptr);
+  for (const int signal : interrupt_signals) ::sigaction(signal, &action, nullptr);
+}
+
+InterruptsCaught::InterruptsCaught() {
+  for (std::size_t at = 0; at < former_.size(); ++at)
+    ::sigaction(interrupt_signals.at(at), nullptr, &former_.at(at));
+  catch_interrupts();
+}
+
+InterruptsCaught::~InterruptsCaught() {
+  for (std::size_t at = 0; at < former_.size(); ++at)
+    ::sigaction(interrupt_signals.at(at), &former_.at(at), nullptr);
 }
 
 bool is_interrupted() { return interrupted; }

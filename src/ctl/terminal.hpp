@@ -4,7 +4,9 @@
 
 #include <termios.h>
 
+#include <array>
 #include <chrono>
+#include <csignal>
 #include <cstddef>
 #include <string>
 
@@ -33,5 +35,17 @@ class Terminal {
 void catch_interrupts();
 bool is_interrupted();
 bool wait_or_interrupted(std::chrono::milliseconds how_long);  // false: interrupted
+
+// Catches those signals only while it lives, and then gives them their former effect again.
+class InterruptsCaught {
+ public:
+  InterruptsCaught();
+  ~InterruptsCaught();
+  InterruptsCaught(const InterruptsCaught&) = delete;
+  InterruptsCaught& operator=(const InterruptsCaught&) = delete;
+
+ private:
+  std::array<struct sigaction, 3> former_{};
+};
 
 }  // namespace bellwether::ctl

@@ -83,8 +83,8 @@ settings::Command define_restore(Options& options) {
   restore.footer =
       "Without --data-dir, the topic goes into the cluster at --clusterip.\n\n"
       "  bellwetherctl restore /backup/bw --data-dir restored    a new cluster of one node\n"
-      "  bellwetherctl restore /backup/bw --topic orders         into the running cluster, with its groups' "
-      "offsets\n"
+      "  bellwetherctl restore /backup/bw --topic orders         into the running cluster, with its schemas "
+      "and offsets\n"
       "  bellwetherctl restore s3://acme/prod --bucket-key backup.key --data-dir restored";
   restore.flags.insert(
       restore.flags.begin(),
@@ -124,6 +124,10 @@ settings::Command define_restore(Options& options) {
        {.names = "--no-groups",
         .help = "restore the topic without the offsets of its consumer groups",
         .reader = settings::into_switch(options.no_groups),
+        .excludes = {"--data-dir"}},
+       {.names = "--no-schemas",
+        .help = "restore the topic without the schemas that the cluster lacks",
+        .reader = settings::into_switch(options.no_schemas),
         .excludes = {"--data-dir"}},
        {.names = "--retain-bytes",
         .value = "SIZE",

@@ -1,13 +1,12 @@
 // bellwetherctl import --registry and export --registry: copy schemas with their ids from or to another registry (SR15).
 #include <cstdlib>
-#include <memory>
 #include <nlohmann/json.hpp>
 #include <string>
 #include <utility>
 
 #include "ctl/commands.hpp"
-#include "ctl/progress_line.hpp"
 #include "ctl/schemas/connections.hpp"
+#include "ctl/schemas/copy_progress.hpp"
 #include "ctl/schemas/schema_copy.hpp"
 #include "ctl/terminal.hpp"
 
@@ -38,14 +37,6 @@ std::string summary_of_copy(const Options& options, const CopyCounts& counts, co
          " there already\n";
 }
 
-// The line on the terminal disappears with the returned function.
-CopyProgress progress_on_terminal(std::string what) {
-  return [line = std::make_shared<ProgressLine>(std::move(what))](double share) {
-    line->show(share);
-    return !is_interrupted();
-  };
-}
-
 // Adds the remedy to a refusal of the credentials.
 RegistryCall with_hint_at_credentials(RegistryCall call, const std::string& url) {
   return [call = std::move(call), url](const client::HttpCall& request) -> Result<transport::HttpResponse> {
@@ -65,9 +56,9 @@ int copy_between(const Options& options, const RegistryApi& source, const Regist
   if (!contents) return not_done(contents.error().what + ". Nothing was copied");
   // From now on a signal must not end the program before a subject has its former mode back.
   catch_interrupts();
-  const CopyOutcome outcome =
-      copy_schemas(*contents, destination, options.log.dry_run ? CopyRun::dry : CopyRun::real,
-                   progress_on_terminal("copying schemas"), remarks);
+  const CopyRun real = options.command == Command::import_keys ? CopyRun::into_cluster : CopyRun::real;
+  const CopyOutcome outcome = copy_schemas(*contents, destination, options.log.dry_run ? CopyRun::dry : real,
+                                           progress_on_terminal("copying schemas"), remarks);
   for (const std::string& warning : remarks.warnings) warn("warning: " + warning);
   for (const std::string& problem : remarks.problems) warn(problem);
   if (!outcome.end && options.log.dry_run) return not_done(outcome.end.error().what);

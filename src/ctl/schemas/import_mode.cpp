@@ -18,15 +18,17 @@ std::string describe_stuck_subject(const std::string& subject, const std::string
 
 }  // namespace
 
+std::string describe_leftover_mode(const std::string& subject) {
+  return printable(subject) + " was left in the mode IMPORT; that mode is removed";
+}
+
 Result<void> ImportMode::remove_leftover(const std::string& subject) {
   const auto mode = registry_.mode(subject);
   // A subject that the registry refuses has no mode. The refusal is reported with the subject's versions.
   if (!mode && mode.error().code != item_refused) return tl::unexpected(mode.error());
   if (!mode || *mode != import_mode_name) return {};
   entered_ = Entered{subject, ""};
-  return leave().map([&] {
-    remarks_.warnings.push_back(printable(subject) + " was left in the mode IMPORT; that mode is removed");
-  });
+  return leave().map([&] { remarks_.warnings.push_back(describe_leftover_mode(subject)); });
 }
 
 Result<void> ImportMode::enter(const std::string& subject) {

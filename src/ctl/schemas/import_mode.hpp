@@ -10,6 +10,9 @@
 
 namespace bellwether::ctl {
 
+// Returns the warning that the mode IMPORT of an earlier run has been removed.
+std::string describe_leftover_mode(const std::string& subject);
+
 class ImportMode {
  public:
   ImportMode(const RegistryApi& registry, CopyRemarks& remarks) : registry_(registry), remarks_(remarks) {}

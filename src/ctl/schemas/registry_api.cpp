@@ -5,6 +5,8 @@
 
 #include "base/json_bounds.hpp"
 #include "base/printable.hpp"
+#include "base/utf8.hpp"
+#include "ctl/schemas/lone_surrogates.hpp"
 
 namespace bellwether::ctl {
 namespace {
@@ -59,17 +61,22 @@ bool is_in_effect(const RegistryJson& value) {
   return !value.is_null() && value != false && value != "";
 }
 
+bool read_into(const RegistryJson& object, RegisteredSchema& schema) {
+  read_into(field_of(object, "schemaType"), schema.type);
+  for (const RegistryJson& listed : field_of(object, "references")) {
+    SchemaReference& reference = schema.references.emplace_back();
+    if (!read_into(field_of(listed, "name"), reference.name) || !read_into(listed, reference.target))
+      return false;
+    reference.target.subject = without_default_context(reference.target.subject);
+  }
+  return read_into(field_of(object, "schema"), schema.text);
+}
+
 std::optional<SubjectVersion> version_in(const RegistryJson& object) {
   SubjectVersion found;
   if (!read_into(object, found.key) || !read_into(field_of(object, "id"), found.id) ||
-      !read_into(field_of(object, "schema"), found.schema.text))
+      !read_into(object, found.schema))
     return std::nullopt;
-  read_into(field_of(object, "schemaType"), found.schema.type);
-  for (const RegistryJson& listed : field_of(object, "references")) {
-    SchemaReference& reference = found.schema.references.emplace_back();
-    if (!read_into(field_of(listed, "name"), reference.name) || !read_into(listed, reference.target))
-      return std::nullopt;
-  }
   found.has_metadata = is_in_effect(field_of(object, "metadata"));
   found.has_rule_set = is_in_effect(field_of(object, "ruleSet"));
   return found;
@@ -98,18 +105,30 @@ std::string describe_version(const VersionKey& key) {
   return printable(key.subject) + " version " + std::to_string(key.version);
 }
 
+std::string without_default_context(const std::string& subject) {
+  return subject.starts_with(":.:") ? subject.substr(3) : subject;
+}
+
 tl::unexpected<Error> RegistryApi::unexpected_response(const client::HttpCall& request) const {
   return failure(std::errc::protocol_error, name_ + " does not respond to " + request.method + " " +
                                                 request.target + " like a schema registry");
 }
 
-Result<RegistryJson> RegistryApi::ask(const client::HttpCall& request, IfMissing if_missing) const {
+Result<RegistryJson> RegistryApi::ask(const client::HttpCall& request, IfMissing if_missing,
+                                      bool* has_lone_surrogate) const {
   const auto response = call_(request);
   if (!response) return tl::unexpected(response.error());
   if (response->status == 404 && if_missing == IfMissing::null) return Result<RegistryJson>(tl::in_place);
   if (excess_of(response->body, response_bounds) != JsonExcess::none) return unexpected_response(request);
-  RegistryJson body = RegistryJson::parse(response->body, nullptr, false);
+  const std::optional<std::string> escaped = escape_lone_surrogates(response->body);
+  if (has_lone_surrogate != nullptr) *has_lone_surrogate = escaped.has_value();
+  const std::string& text = escaped ? *escaped : response->body;
+  RegistryJson body = RegistryJson::parse(text, nullptr, false);
   if (response->status == 200) {
+    if (body.is_discarded() && RegistryJson::accept(as_utf8(text))) {
+      return failure(item_refused, name_ + " responds to " + request.method + " " + request.target +
+                                       " with bytes that are not UTF-8");
+    }
     if (body.is_discarded() || body.is_null()) return unexpected_response(request);
     return Result<RegistryJson>(tl::in_place, std::move(body));
   }
@@ -159,11 +178,13 @@ Result<std::set<std::int32_t>> RegistryApi::version_numbers(const std::string& s
 }
 
 Result<std::optional<SubjectVersion>> RegistryApi::ask_for_version(const client::HttpCall& request) const {
-  const auto response = ask(request, IfMissing::null);
+  bool has_lone_surrogate = false;
+  const auto response = ask(request, IfMissing::null, &has_lone_surrogate);
   if (!response) return tl::unexpected(response.error());
   if (response->is_null()) return std::nullopt;
   auto found = version_in(*response);
   if (!found) return unexpected_response(request);
+  found->has_lone_surrogate = has_lone_surrogate;
   return found;
 }
 
@@ -188,13 +209,27 @@ Result<std::optional<SubjectVersion>> RegistryApi::look_up(const std::string& su
       {"POST", path_for("/subjects", subject) + "?deleted=true", request_for(schema).dump()});
 }
 
-Result<void> RegistryApi::import_version(const SubjectVersion& added) const {
+Result<std::optional<RegisteredSchema>> RegistryApi::schema_with(std::int32_t id) const {
+  const client::HttpCall request{.target = "/schemas/ids/" + std::to_string(id)};
+  const auto response = ask(request, IfMissing::null);
+  if (!response) return tl::unexpected(response.error());
+  if (response->is_null()) return std::nullopt;
+  RegisteredSchema found;
+  if (!read_into(*response, found)) return unexpected_response(request);
+  return found;
+}
+
+Result<std::string> RegistryApi::import_version(const SubjectVersion& added) const {
   RegistryJson request = request_for(added.schema);
   request["id"] = added.id;
   request["version"] = added.key.version;
   return ask({"POST", path_for("/subjects", added.key.subject) + "/versions", request.dump()},
              IfMissing::error)
-      .map(discard_response);
+      .map([](const RegistryJson& response) {
+        std::string reason;
+        read_into(field_of(response, "parseError"), reason);
+        return printable(reason.substr(0, shown_message_bytes_max));
+      });
 }
 
 // The retry of a deletion finds nothing to delete, so a 404 is a success.

@@ -26,6 +26,8 @@ struct VersionKey {
 };
 // Returns a text that is safe for a terminal, such as "orders-value version 2".
 std::string describe_version(const VersionKey& key);
+// The prefix `:.:` names the default context, so the subject is the same without it.
+std::string without_default_context(const std::string& subject);
 
 struct SchemaReference {
   std::string name;
@@ -49,6 +51,8 @@ struct SubjectVersion {
   bool is_deleted = false;
   bool has_metadata = false;
   bool has_rule_set = false;
+  // The text has an escape such as \ud800 where the registry has sent a lone surrogate.
+  bool has_lone_surrogate = false;
 };
 
 struct RegistryConfig {
@@ -79,22 +83,27 @@ class RegistryApi {
   Result<std::optional<SubjectVersion>> look_up(const std::string& subject,
                                                 const RegisteredSchema& schema) const;
 
-  // The subject has to be in the mode IMPORT.
-  Result<void> import_version(const SubjectVersion& added) const;
+  // Returns nullopt if no version has the id. Unlike a list, this call hides nothing from a token with few topics.
+  Result<std::optional<RegisteredSchema>> schema_with(std::int32_t id) const;
+
+  // The subject has to be in the mode IMPORT, unless it has the version already. Returns why the registry cannot parse
+  // the text that it has accepted, or an empty string.
+  Result<std::string> import_version(const SubjectVersion& added) const;
   Result<void> soft_delete(const VersionKey& key) const;
 
   // An empty subject stands for the global config.
   Result<RegistryConfig> config(const std::string& subject) const;
   Result<void> set_config(const std::string& subject, const RegistryConfig& wanted) const;
 
-  // An empty mode means that the subject has none of its own.
+  // An empty subject stands for the global mode. An empty mode means that the subject has none of its own.
   Result<std::string> mode(const std::string& subject) const;
   Result<void> set_mode(const std::string& subject, const std::string& wanted) const;
 
  private:
   enum class IfMissing { null, error };
 
-  Result<nlohmann::json> ask(const client::HttpCall& request, IfMissing if_missing) const;
+  Result<nlohmann::json> ask(const client::HttpCall& request, IfMissing if_missing,
+                             bool* has_lone_surrogate = nullptr) const;
   Result<std::optional<SubjectVersion>> ask_for_version(const client::HttpCall& request) const;
   template <typename Item>
   Result<std::set<Item>> list(const std::string& target, IfMissing if_missing) const;

@@ -35,10 +35,13 @@ class ContentsReader {
     for (auto subject = subjects->begin(); done && subject != subjects->end(); ++subject) {
       if (!progress(finished++ / static_cast<double>(subjects->size())))
         return failure(std::errc::interrupted, "interrupted");
-      if (subject->empty()) {
+      const std::string name = without_default_context(*subject);
+      // A subject that is listed with and without the prefix is read once.
+      if (name != *subject && !name.empty() && subjects->contains(name)) continue;
+      if (name.empty()) {
         remarks_.problems.emplace_back("the subject with the empty name is not copied");
       } else if (context_of(*subject) == ".") {
-        done = remarks_.absorb_refusal(printable(*subject), read_subject(*subject));
+        done = remarks_.absorb_refusal(printable(name), read_subject(*subject));
       }
     }
     if (!done) return tl::unexpected(done.error());
@@ -63,8 +66,10 @@ class ContentsReader {
     return {};
   }
 
-  Result<void> read_config(const std::string& subject) {
-    return source_.config(subject).map([&](RegistryConfig config) {
+  // These three functions take the name under which the source lists the subject.
+  Result<void> read_config(const std::string& listed) {
+    const std::string subject = without_default_context(listed);
+    return source_.config(listed).map([&](RegistryConfig config) {
       const std::string owner = subject.empty() ? "the global config" : "the config of " + printable(subject);
       if (config.has_rule_set)
         remarks_.problems.push_back("the rule set in " + owner +
@@ -75,26 +80,27 @@ class ContentsReader {
     });
   }
 
-  Result<void> read_subject(const std::string& subject) {
+  Result<void> read_subject(const std::string& listed) {
+    const std::string subject = without_default_context(listed);
     contents_.configs[subject] = {};
     // A version that is registered between the two calls must not look deleted, so the live ones are listed last.
-    const auto all = source_.version_numbers(subject, RegistryApi::Deleted::included);
+    const auto all = source_.version_numbers(listed, RegistryApi::Deleted::included);
     if (!all) return tl::unexpected(all.error());
-    const auto live = source_.version_numbers(subject, RegistryApi::Deleted::hidden);
+    const auto live = source_.version_numbers(listed, RegistryApi::Deleted::hidden);
     if (!live) return tl::unexpected(live.error());
     if (all->empty()) return failure(item_refused, "the source lists the subject, but none of its versions");
     if (!live->empty()) latest_[subject] = *live->rbegin();
     for (const std::int32_t number : *all) {
       const VersionKey key{subject, number};
       Result<void> done =
-          remarks_.absorb_refusal(describe_version(key), read_version(key, !live->contains(number)));
+          remarks_.absorb_refusal(describe_version(key), read_version(listed, key, !live->contains(number)));
       if (!done) return done;
     }
-    return read_config(subject);
+    return read_config(listed);
   }
 
-  Result<void> read_version(const VersionKey& key, bool is_deleted) {
-    auto found = source_.version(key, RegistryApi::Deleted::included);
+  Result<void> read_version(const std::string& listed, const VersionKey& key, bool is_deleted) {
+    auto found = source_.version({listed, key.version}, RegistryApi::Deleted::included);
     if (!found) return tl::unexpected(found.error());
     if (!*found) return failure(item_refused, "the source lists it, but does not return it");
     SubjectVersion& version = **found;
@@ -104,6 +110,11 @@ class ContentsReader {
     if (version.id < 1 || key.version < 1) return failure(item_refused, "its id or version is below 1");
     if (version.has_metadata)
       remarks_.warnings.push_back("the metadata of " + describe_version(key) + " is dropped");
+    if (version.has_lone_surrogate) {
+      remarks_.warnings.push_back(
+          describe_version(key) +
+          " has a lone surrogate, which UTF-8 cannot hold, so the copy has a \\u escape for it");
+    }
     version.key = key;
     version.is_deleted = is_deleted;
     bytes_ += bytes_in_memory(version);

@@ -15,7 +15,7 @@ namespace bellwether::ctl {
 // These lines are safe for a terminal.
 struct CopyRemarks {
   std::vector<std::string> warnings;
-  // Each of these names something that is not copied, and makes the command fail.
+  // Each of these names something that is not copied, or whose copy is unusable, and makes the command fail.
   std::vector<std::string> problems;
 
   // Takes the outcome of the work on one item. A refusal becomes a problem, and any other error is returned.
@@ -32,7 +32,7 @@ struct RegistryContents {
 // Gets the finished share of the work, from 0 to 1, and returns false to stop it.
 using CopyProgress = std::function<bool(double)>;
 
-// Leaves out contexts and the versions with a rule set, and names them in `remarks`.
+// Leaves out contexts and the versions with a rule set, and names them in `remarks`. No subject keeps the prefix `:.:`.
 Result<RegistryContents> read_registry(const RegistryApi& source, const CopyProgress& progress,
                                        CopyRemarks& remarks);
 

@@ -1,5 +1,5 @@
 // ctl/schemas/schema_copy.hpp: writes one registry's contents into another, with their ids and version numbers (SR15).
-// It compares before each write, so a second copy of the same contents sends no write at all.
+// It compares before each write, so a second copy of the same contents changes nothing.
 // Threads: one.
 #pragma once
 
@@ -25,7 +25,9 @@ struct CopyOutcome {
   Result<void> end;
 };
 
-enum class CopyRun { real, dry };
+// `into_cluster` is a real run that also asks which of the versions that are there already cannot be parsed. Only
+// Bellwether answers that.
+enum class CopyRun { real, into_cluster, dry };
 
 CopyOutcome copy_schemas(const RegistryContents& contents, const RegistryApi& destination, CopyRun run,
                          const CopyProgress& progress, CopyRemarks& remarks);

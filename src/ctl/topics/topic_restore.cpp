@@ -16,6 +16,7 @@
 #include "ctl/http_calls.hpp"
 #include "ctl/progress_line.hpp"
 #include "ctl/topics/queue_restore.hpp"
+#include "ctl/topics/topic_schema_restore.hpp"
 #include "ctl/topics/topic_writer.hpp"
 #include "ctl/topics/window_translation.hpp"
 #include "protocol/config_definitions.hpp"
@@ -47,10 +48,13 @@ class TopicRestore {
         writer_(options, name_, source.topic().partitions.size()) {}
 
   int run() {
-    const auto topic =
-        check_never_written(options_, name_).and_then([this] { return check_queues(); }).and_then([this] {
-          return create_topic();
-        });
+    const auto topic = check_never_written(options_, name_)
+                           .and_then([this] { return check_queues(); })
+                           .and_then([this] { return restore_schemas_of_topic(options_, source_); })
+                           .and_then([this](std::size_t versions) {
+                             schema_versions_ = versions;
+                             return create_topic();
+                           });
     if (!topic) return not_done(topic.error().what);
     if (const auto copied = copy_partitions(); !copied)
       return not_done(copied.error().what + ". Remove the topic " + name_ + " before you try again");
@@ -151,16 +155,9 @@ class TopicRestore {
   }
 
   Result<void> copy_batch(std::uint32_t partition, const StoredBatch& stored, Offset first) {
-    const records::Unpacked batch(
-        stored.is_record_batch
-            ? stored.bytes
-            : records::batch_of_plain({.group = stored.bytes.span(), .time_ms = stored.time_ms}).bytes,
-        stored.count);
-    if (!batch.is_readable()) {
-      return failure(std::errc::bad_message, "the batch at offset " + std::to_string(stored.offset) +
-                                                 " of partition " + std::to_string(partition) +
-                                                 " cannot be read: " + batch.reason());
-    }
+    const auto unpacked = unpack_for_restore(partition, stored);
+    if (!unpacked) return tl::unexpected(unpacked.error());
+    const records::Unpacked& batch = *unpacked;
     for (std::uint32_t position = 0; position < batch.count(); ++position) {
       const Offset offset = stored.offset + batch.offset_delta(position);
       if (offset < first) continue;
@@ -268,6 +265,9 @@ class TopicRestore {
       text += ", as of " + utc_time_in_words(time_ms);
     text += keeps_offsets_ ? "\nthe messages have their former offsets\n"
                            : "\nthe messages have new offsets, from 0 and without gaps\n";
+    if (schema_versions_ > 0)
+      text += "schema versions that the cluster lacked, restored with their ids: " +
+              std::to_string(schema_versions_) + "\n";
     for (const auto& [group, progress] : groups_)
       text += is_share(group) ? words_of_queue(group)
                               : "the group " + printable(group) + " resumes at the same messages as before\n";
@@ -277,6 +277,7 @@ class TopicRestore {
   std::string in_json() const {
     nlohmann::json told = {
         {"stored", writer_.stored()}, {"same_offsets", keeps_offsets_}, {"groups", nlohmann::json::array()}};
+    if (schema_versions_ > 0) told["schema_versions"] = schema_versions_;
     for (const auto& [group, progress] : groups_) told["groups"].push_back(group);
     for (const auto& [group, queue] : queues_) {
       if (queue.repeated_jobs > 0)
@@ -291,6 +292,7 @@ class TopicRestore {
   const std::string name_;
   TopicWriter writer_;
   std::string later_configs_;
+  std::size_t schema_versions_ = 0;
   // These two belong to the partition that is being copied: its next new offset, and the groups by their next boundaries.
   Offset next_ = 0;
   std::multimap<Offset, WindowTranslation*> untranslated_;

@@ -20,6 +20,7 @@ from harness.cluster import Node
 from harness.waiting import until
 from log_tools_test import WithCtl
 from logs_restored_test import call
+from registry_calls import Registry, framed
 from small_kafka_groups import Member
 
 MESSAGES = int(os.environ.get("BELLWETHER_COPIED_MESSAGES", "3000"))
@@ -209,6 +210,27 @@ class OneTopicRestored(BackupTest):
         self.assertIn("no topic ordres", self.bring_back("ordres", status=1))
         self.assertRegex(self.bring_back("orders"), "restored 5 messages into orders.*\n.*former offsets\n.*billing")
         self.assertEqual((list("abcde"), list("bc")), (values(self.node, "orders"), self.unread("orders", "billing")))
+
+    def test_a_topic_comes_back_with_its_schemas_or_not_at_all(self) -> None:
+        registry = Registry.at(self.node)
+        value = framed(registry.register("Note", '"string"'), b"\4hi")
+        key = framed(registry.register("Count", '"int"'), b"\2")
+        fields = b"\0\0\0" + b"".join(small_kafka.varint(2 * len(field)) + field for field in (key, value)) + b"\0"
+        checked = struct.pack(">hiqqqhii", 0, 0, -1, -1, -1, -1, -1, 1) + small_kafka.varint(2 * len(fields)) + fields
+        batch = struct.pack(">qiibI", 0, len(checked) + 9, -1, 2, small_kafka.crc32c(checked)) + checked
+        call(self.node, "PUT", "topics/notes", "{}")
+        produce(self.node, "notes", 0, small_kafka.with_gzip(batch))
+        self.back_up()
+        for path in ("Note", "Note?permanent=true", "Count", "Count?permanent=true"):
+            registry.call("DELETE", f"/subjects/{path}")
+        registry.call("PUT", "/mode", {"mode": "READONLY"})
+        self.assertRegex(self.bring_back("notes", "--as", "copy", status=1), "READONLY.*No message.*--no-schemas")
+        self.assertEqual(404, registry.send("GET", "/v1/topics/copy").status)
+        self.bring_back("notes", "--as", "bare", "--no-schemas")
+        registry.call("DELETE", "/mode")
+        self.assertEqual([], registry.get("/subjects"))
+        self.assertIn("restored with their ids: 2\n", self.bring_back("notes", "--as", "copy"))
+        self.assertEqual(["1", '"hi"'], [result.get("json") for result in registry.decode([key, value])])
 
     def test_a_topic_that_producers_created_again_names_its_predecessor(self) -> None:
         call(self.node, "POST", "topics/orders/messages", "old")

@@ -61,7 +61,7 @@ def fill(registry: Registry) -> None:
     put_version(registry, "gone-value", 1, 5, 'syntax = "proto3"; import "z.proto"; message G { Z z = 1; }', "PROTOBUF",
                 [("z.proto", "z.proto", 1)])
     put_version(registry, "clicks-value", 1, 6, {"type": "object", "title": "é"}, "JSON")
-    put_version(registry, "legacy-value", 1, 7, "no parser accepts this")
+    put_version(registry, "legacy-value", 1, 7, record("Old", namespace="no-new-version.may.have.this"))
     put_version(registry, "payments-value", 1, 8, PAYMENT)
     for path in ("orders-value/versions/1", "gone-value", "z.proto"):
         registry.call("DELETE", f"/subjects/{path}")
@@ -99,11 +99,27 @@ class SchemaCopy(ClusterTest):
     def revision(self) -> int:
         return int(curl(self.node, "/v3/kv/range", "-d", '{"key":"YQ=="}').json()["header"]["revision"])
 
-    def test_a_new_global_level_for_other_subjects_gets_a_warning(self) -> None:
-        source, url = self.start_other()
-        source.call("PUT", "/config", {"compatibility": "NONE"})
+    def test_other_subjects_keep_their_level_in_both_directions(self) -> None:
+        other, url = self.start_other()
+        other.call("PUT", "/config", {"compatibility": "NONE"})
+        other.register("theirs-value", '"long"')
         self.registry.register("own-value", ADDRESS)
-        self.assertIn("warning: the global level changes from BACKWARD to NONE", self.copy(url)[1])
+        self.assertIn("The copied subjects get the level NONE in their own configs", self.copy(url)[1])
+        self.assertEqual(409, self.registry.error_code("POST", "/subjects/own-value/versions", schema_request('"int"')))
+        self.assertEqual({"compatibilityLevel": "NONE"}, self.registry.get("/config/theirs-value"))
+        other.register("later-value", '"long"')
+        self.copy(url, command="export")
+        other.register("later-value", '"string"')
+        self.assertEqual({"compatibilityLevel": "BACKWARD"}, other.get("/config/own-value"))
+
+    def test_fails_for_a_version_that_the_cluster_cannot_parse(self) -> None:
+        source, url = self.start_other()
+        put_version(source, "legacy-value", 1, 7, "no parser accepts this")
+        self.cluster.ctl("import", "--registry", url)
+        self.assertEqual(contents_of(source), contents_of(self.registry))
+        status, said = self.disturb_import(url, lambda _: (200, {"id": 7, "parseError": "not JSON"}))
+        self.assertEqual(1, status)
+        self.assertIn("legacy-value version 1 is stored with its id, but Bellwether cannot parse it: not JSON", said)
 
     def test_import_copies_everything_once_and_later_only_what_is_new(self) -> None:
         source, url = self.start_other()
@@ -192,8 +208,8 @@ class SchemaCopy(ClusterTest):
         own_id = self.registry.register("payments-value", '"long"')
         out, said = self.copy(url, status=1)
         self.assertIn("copied 3 versions", out)
-        warning, said = said.split("\n", 1)
-        self.assertIn("warning: the global level changes from BACKWARD to FULL", warning)
+        warning, problems = said.split("\n", 1)
+        self.assertIn("warning: the destination has other subjects, so its global config stays", warning)
         self.assertCountEqual([
             "clicks-value version 1 is not copied: the destination uses its id 6 for another schema, in other-value "
             "version 1",
@@ -203,7 +219,7 @@ class SchemaCopy(ClusterTest):
             f"{own_id}",
             *(f"{version} is not copied: it references zone/address version 1, which is not copied"
               for version in ("orders-value version 1", "orders-value version 3", "returns-value version 1")),
-        ], said.replace("bellwetherctl: ", "").splitlines())
+        ], problems.replace("bellwetherctl: ", "").splitlines())
         before = self.revision()
         self.assertEqual(said, self.copy(url, status=1)[1])
         self.assertEqual(before, self.revision())
