@@ -1,6 +1,6 @@
 # Schemas as pure functions: parsing, comparing and decoding. Each format is a library of its own, so that an edit compiles little.
 bellwether_layer(schema_base
-  SOURCES decoded_json.cpp json_document.cpp
+  SOURCES decoded_json.cpp json_document.cpp json_spelling.cpp
   DEPENDS base
   LIBRARIES nlohmann_json::nlohmann_json)
 bellwether_runs_once(schema_base)

@@ -5,6 +5,7 @@
 
 #include "schema/avro/parse.hpp"
 #include "schema/json/parse.hpp"
+#include "schema/json/text.hpp"
 #include "schema/limits.hpp"
 #include "schema/protobuf/parse.hpp"
 
@@ -26,5 +27,7 @@ Result<SchemaPtr> parse(const Source& source) {
   if (source.format == Format::protobuf) return protobuf::parse(source);
   return json::parse(source);
 }
+
+Decoded decode_json(std::string_view payload) { return json::decode_message(payload); }
 
 }  // namespace bellwether::schema

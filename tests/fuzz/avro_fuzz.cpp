@@ -1,5 +1,6 @@
 // The input is an Avro schema, a second schema and a value, separated by line breaks. The second schema may use the first as
 // a reference. Returned text must parse to the same canonical form, and a decoded value must be JSON within the limit.
+// The lenient parser must agree with the strict one wherever that accepts.
 #include <nlohmann/json.hpp>
 
 #include "base/assert.hpp"
@@ -17,13 +18,18 @@ std::string take_line(std::string& text) {
   return line;
 }
 
-// Returns nullptr if the schema is refused.
+// Returns nullptr if even a lenient parse refuses the schema.
 schema::SchemaPtr check(schema::Source source, std::string_view payload) {
+  const auto strict = schema::avro::parse(source);
+  source.is_lenient = true;
   const auto parsed = schema::avro::parse(source);
+  BELLWETHER_ASSERT(!strict || (parsed && (*parsed)->canonical_form() == (*strict)->canonical_form()));
   if (!parsed) return nullptr;
+  const schema::Digest content = (*parsed)->outline().content;
   source.text = (*parsed)->text();
   const auto again = schema::avro::parse(source);
   BELLWETHER_ASSERT(again && (*again)->canonical_form() == (*parsed)->canonical_form());
+  BELLWETHER_ASSERT((*again)->outline().content == content);
 
   const schema::Decoded decoded = (*parsed)->decode(payload);
   BELLWETHER_ASSERT(decoded.json == (*again)->decode(payload).json);

@@ -1,5 +1,6 @@
 // Parses, compares and decodes JSON Schema. The first line of the input is a writer, the second a reader, and
-// the third an import named `a.json`. The whole input is also decoded as a message.
+// the third an import named `a.json`. The whole input is also decoded as a message. The lenient parser
+// must agree with the strict one wherever that accepts.
 #include <algorithm>
 #include <string>
 #include <string_view>
@@ -30,14 +31,17 @@ void check_utf8(std::string_view text) {
 }
 
 schema::SchemaPtr parse_and_check(const std::string& text, const std::vector<schema::Import>& imports) {
-  const auto parsed = schema::json::parse({schema::Format::json, text, imports});
+  const auto strict = schema::json::parse({schema::Format::json, text, imports});
+  if (!strict) check_utf8(strict.error().what);
+  const auto parsed = schema::json::parse({schema::Format::json, text, imports, false, true});
+  BELLWETHER_ASSERT(!strict || (parsed && (*parsed)->canonical_form() == (*strict)->canonical_form()));
   if (!parsed) {
     check_utf8(parsed.error().what);
     return nullptr;
   }
   const schema::Schema& original = **parsed;
   for (const std::string& form : {original.text(), original.canonical_form()}) {
-    const auto again = schema::json::parse({schema::Format::json, form, imports});
+    const auto again = schema::json::parse({schema::Format::json, form, imports, false, !strict});
     BELLWETHER_ASSERT(again && (*again)->canonical_form() == original.canonical_form());
     const auto lines = original.incompatibilities_with(**again);
     BELLWETHER_ASSERT(lines && lines->empty());

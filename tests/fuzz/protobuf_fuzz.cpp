@@ -1,6 +1,7 @@
 // Parses two Protobuf files, compares them, and decodes a value with the first. Lines of "%%" separate the
 // three parts, and the first file may import the second as "other.proto". A file that begins with a line
-// feed, the tag of its name, is also tried as a descriptor, so that the fuzzer need not find base64.
+// feed, the tag of its name, is also tried as a descriptor, so that the fuzzer need not find base64. The
+// lenient parser, which also shares imports, must agree with the strict one wherever that accepts.
 #include <algorithm>
 #include <nlohmann/json.hpp>
 #include <string>
@@ -12,6 +13,7 @@
 #include "input.hpp"
 #include "schema/limits.hpp"
 #include "schema/protobuf/parse.hpp"
+#include "schema/shared_imports.hpp"
 
 namespace {
 
@@ -25,11 +27,16 @@ std::string take_part(std::string_view& input) {
   return std::string(part);
 }
 
-// Returns null for an invalid file.
+// Returns null for a file that even a lenient parse refuses.
 SchemaPtr parse_checked(const std::string& text, const std::vector<Import>& imports, bool normalize) {
-  auto parsed = protobuf::parse({Format::protobuf, text, imports, normalize});
-  if (!parsed && text.starts_with('\n'))
-    parsed = protobuf::parse({Format::protobuf, to_base64(text), imports, normalize});
+  Source source{Format::protobuf, text, imports, normalize};
+  if (text.starts_with('\n') && !protobuf::parse(source)) source.text = to_base64(text);
+  const auto strict = protobuf::parse(source);
+  SharedImports shared;
+  source.is_lenient = true;
+  source.shared = &shared;
+  const auto parsed = protobuf::parse(source);
+  BELLWETHER_ASSERT(!strict || (parsed && (*parsed)->canonical_form() == (*strict)->canonical_form()));
   if (!parsed) {
     // A check that fails within the library needs one of ours before it. Other errors may quote the input.
     const auto names_library = [](std::string_view words) { return words.find("libprotobuf") != words.npos; };
@@ -37,7 +44,7 @@ SchemaPtr parse_checked(const std::string& text, const std::vector<Import>& impo
                       std::ranges::any_of(imports, names_library, &Import::text));
     return nullptr;
   }
-  const auto reread = protobuf::parse({Format::protobuf, (*parsed)->text(), imports});
+  const auto reread = protobuf::parse({Format::protobuf, (*parsed)->text(), imports, false, true});
   BELLWETHER_ASSERT(reread && (*reread)->canonical_form() == (*parsed)->canonical_form());
   const auto found = (*reread)->incompatibilities_with(**parsed);
   BELLWETHER_ASSERT(!found || found->empty());

@@ -6,6 +6,7 @@
 #include <string>
 #include <string_view>
 
+#include "api/registry/guids.hpp"
 #include "api/registry/records.hpp"
 #include "api/registry/requests.hpp"
 #include "base/bytes.hpp"
@@ -14,10 +15,11 @@
 namespace bellwether::registry {
 
 struct Call {
-  // These three have their defaults if the path lacks them.
+  // These four have their defaults if the path lacks them.
   std::string subject = {};
   VersionNumber version = latest_version;
   SchemaId id = 0;
+  Guid guid = {};
   Parameters parameters = {};
   Bytes body = {};
   service::GrantPtr grant = {};

@@ -1,7 +1,10 @@
 #include "api/registry/comparer.hpp"
 
 #include <algorithm>
+#include <cstddef>
 #include <utility>
+
+#include "api/registry/limits.hpp"
 
 namespace bellwether::registry {
 namespace {
@@ -19,39 +22,73 @@ bool checks_forward(Level level) {
   return level != Level::none && level != Level::backward && level != Level::backward_transitive;
 }
 
-Checked<void> add_reasons(std::vector<std::string>& reasons, const schema::Schema& reader,
-                          const schema::Schema& writer, const std::string& reader_name,
-                          const std::string& writer_name) {
-  const auto found = reader.incompatibilities_with(writer);
-  if (!found)
-    return reject(Code::invalid_schema,
-                  "cannot compare " + reader_name + " with " + writer_name + ": " + found.error().what);
-  const std::string front = reader_name + " cannot read data of " + writer_name;
-  for (const std::string& reason : *found) reasons.push_back(front + ": " + reason);
-  return {};
-}
+// Compares the candidate with one version, in the directions that the level asks for.
+class VersionComparison {
+ public:
+  VersionComparison(const View& view, ParsedSchemas& schemas, Verdicts& verdicts, const Candidate& candidate,
+                    Level level, const Version& version)
+      : view_(view), schemas_(schemas), verdicts_(verdicts), candidate_(candidate), version_(version) {
+    const Fingerprint earlier(view.fingerprint(version.id));
+    if (earlier == candidate.fingerprint) return;
+    if (checks_backward(level)) directions_.push_back({true, candidate.fingerprint + earlier});
+    if (checks_forward(level)) directions_.push_back({false, earlier + candidate.fingerprint});
+  }
 
-Checked<std::vector<std::string>> compare_with(const View& view, ParsedSchemas& schemas,
-                                               const Candidate& candidate, Level level,
-                                               const Version& version) {
-  std::vector<std::string> reasons;
-  if (level == Level::none || view.fingerprint(version.id) == candidate.fingerprint) return reasons;
-  const std::string name = "version " + std::to_string(version.number);
-  const std::string remedy = "; use another subject, delete that version, or set the level NONE";
-  const auto earlier = schemas.of_id(view, version.id);
-  if (!earlier)
-    return std::vector{name + " was imported and cannot be parsed (" + earlier.error().what + ")" + remedy};
-  const schema::Schema& stored = **earlier;
-  if (stored.format() != candidate.schema.format)
-    return std::vector{name + " has the type " + std::string(name_of(stored.format())) + remedy};
-  Checked<void> compared;
-  if (checks_backward(level))
-    compared = add_reasons(reasons, *candidate.parsed, stored, "the new schema", name);
-  if (compared && checks_forward(level))
-    compared = add_reasons(reasons, stored, *candidate.parsed, name, "the new schema");
-  if (!compared) return tl::unexpected(compared.error());
-  return reasons;
-}
+  bool is_known() const {
+    return std::ranges::all_of(directions_,
+                               [this](const Direction& one) { return verdicts_.find(one.key) != nullptr; });
+  }
+
+  Checked<std::vector<std::string>> reasons() {
+    const std::string name = "version " + std::to_string(version_.number);
+    std::vector<std::string> reasons;
+    for (const Direction& direction : directions_) {
+      const auto* verdict = verdicts_.find(direction.key);
+      if (verdict == nullptr) {
+        const std::string remedy = "; use another subject, delete that version, or set the level NONE";
+        const auto earlier = schemas_.of_id(view_, version_.id);
+        if (!earlier)
+          return std::vector{name + " was imported and cannot be parsed (" + earlier.error().what + ")" +
+                             remedy};
+        if ((*earlier)->format() != candidate_.schema.format)
+          return std::vector{name + " has the type " + std::string(name_of((*earlier)->format())) + remedy};
+        verdict = &compare(direction, **earlier);
+      }
+      const std::string reader = direction.is_backward ? "the new schema" : name;
+      const std::string writer = direction.is_backward ? name : "the new schema";
+      if (!*verdict)
+        return reject(Code::invalid_schema,
+                      "cannot compare " + reader + " with " + writer + ": " + verdict->error().what);
+      for (const std::string& reason : **verdict)
+        reasons.push_back(reader + " cannot read data of " + writer + ": " + reason);
+    }
+    return reasons;
+  }
+
+ private:
+  struct Direction {
+    bool is_backward = false;
+    std::string key;
+  };
+
+  const Result<std::vector<std::string>>& compare(const Direction& direction, const schema::Schema& earlier) {
+    auto verdict = direction.is_backward ? candidate_.parsed->incompatibilities_with(earlier)
+                                         : earlier.incompatibilities_with(*candidate_.parsed);
+    std::size_t bytes = verdict ? 0 : verdict.error().what.size();
+    for (const std::string& reason : verdict.value_or(std::vector<std::string>()))
+      bytes += sizeof reason + reason.capacity();
+    const auto& added = verdicts_.add(direction.key, std::move(verdict), bytes);
+    verdicts_.trim_to(verdicts_bytes_max);
+    return added;
+  }
+
+  const View& view_;
+  ParsedSchemas& schemas_;
+  Verdicts& verdicts_;
+  const Candidate& candidate_;
+  const Version& version_;
+  std::vector<Direction> directions_;
+};
 
 }  // namespace
 
@@ -67,22 +104,24 @@ std::vector<Version> versions_to_compare(std::span<const Version> versions, Leve
 }
 
 Checked<Comparer::Progress> Comparer::compare_next(const View& view, ParsedSchemas& schemas,
-                                                   const Candidate& candidate, Level level,
-                                                   std::span<const Version> versions) {
+                                                   Verdicts& verdicts, const Candidate& candidate,
+                                                   Level level, std::span<const Version> versions) {
   // Between two attempts the level can change, and so can the version behind a reference to -1.
   if (fingerprint_ != candidate.fingerprint || level_ != level) passed_.clear();
   fingerprint_ = candidate.fingerprint;
   level_ = level;
-  const auto has_passed = [this](const Version& version) {
-    return std::ranges::binary_search(passed_, version.created);
-  };
-  const auto next = std::ranges::find_if_not(versions, has_passed);
-  if (next == versions.end()) return Progress();
-  auto reasons = compare_with(view, schemas, candidate, level, *next);
-  if (!reasons) return tl::unexpected(reasons.error());
-  if (!reasons->empty()) return Progress{.incompatibilities = *std::move(reasons)};
-  passed_.insert(std::ranges::upper_bound(passed_, next->created), next->created);
-  return Progress{.is_done = std::all_of(next, versions.end(), has_passed)};
+  bool has_compared = false;
+  for (const Version& version : versions) {
+    const auto place = std::ranges::lower_bound(passed_, version.created);
+    if (place != passed_.end() && *place == version.created) continue;
+    VersionComparison comparison(view, schemas, verdicts, candidate, level, version);
+    if (!comparison.is_known() && std::exchange(has_compared, true)) return Progress{.is_done = false};
+    auto reasons = comparison.reasons();
+    if (!reasons) return tl::unexpected(reasons.error());
+    if (!reasons->empty()) return Progress{.incompatibilities = *std::move(reasons)};
+    passed_.insert(place, version.created);
+  }
+  return Progress();
 }
 
 }  // namespace bellwether::registry

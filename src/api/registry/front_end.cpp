@@ -52,8 +52,8 @@ void read_store(service::StoreService& store, Freshness freshness, const Route::
             std::move(on_seen));
 }
 
-// The serialized form of a Protobuf schema needs the parser, which only the registry's job may run (SR13).
-Task serializing_task(const Route::Read& read, Call call) {
+// Another form than the stored text needs the parser, which only the registry's job may run (SR13).
+Task formatting_task(const Route::Read& read, Call call) {
   return [&read, asked = std::move(call)](const Job& job) -> Checked<Step> {
     auto response = read.look({asked, job.view, &job.schemas});
     if (response) return Step{.response = *std::move(response)};
@@ -69,6 +69,9 @@ Checked<Call> read_call(const Route& route, const http::Request& request, std::u
   if (auto allowed = check_permission(request.grant, route.action, call->subject); !allowed)
     return tl::unexpected(allowed.error());
   call->parameters = read_parameters(target.query);
+  if (call->parameters.format == TextFormat::unknown && route.has_text) {
+    return reject(Code::bad_request, "format must be serialized for Protobuf, resolved for Avro, or absent");
+  }
   const std::size_t body_bytes = request.body().size();
   call->body = request.message.slice(request.message.size() - body_bytes, body_bytes);
   call->grant = request.grant;
@@ -105,14 +108,16 @@ Subscription FrontEnd::answer(const http::Request& request, asio::any_io_executo
     return respond(std::string(*constant)), nullptr;
   if (service_.store() == nullptr)
     return respond(reject_as(Code::unavailable, service::not_joined_yet())), nullptr;
+  if (const auto* describe = std::get_if<Route::Describe>(&route->handler))
+    return respond((*describe)(service_)), nullptr;
 
   const auto* read = std::get_if<Route::Read>(&route->handler);
-  if (read != nullptr && !(read->has_text && call->parameters.serialized)) {
+  if (read != nullptr && !(route->has_text && call->parameters.format != TextFormat::stored)) {
     read_store(*service_.store(), route->may_be_stale ? Freshness::stale : Freshness::latest, *read,
                std::make_shared<const Call>(*std::move(call)), std::move(respond));
     return nullptr;
   }
-  Task task = read != nullptr ? serializing_task(*read, *std::move(call))
+  Task task = read != nullptr ? formatting_task(*read, *std::move(call))
                               : std::get<Route::MakeTask>(route->handler)(*std::move(call));
   return runner_.start(std::move(task), route->may_be_stale, request, std::move(respond));
 }

@@ -1,6 +1,7 @@
 #include "api/registry/handlers.hpp"
 
 #include <utility>
+#include <variant>
 
 #include "api/registry/deletion_rules.hpp"
 #include "api/registry/permissions.hpp"
@@ -36,6 +37,30 @@ Checked<Step> change_mode(const View& view, const Call& call) {
 }
 
 }  // namespace
+
+// Only the latest copy of the store can say that a GUID is unknown (SR5).
+Task guid_task(Call call) {
+  return [asked = std::move(call)](const Job& job) mutable -> Checked<Step> {
+    const auto id = job.guids.find(job.view, asked.guid);
+    if (!id)
+      return job.is_latest ? no_such_guid(text_of(asked.guid)) : Checked<Step>(Step{.needs_latest = true});
+    asked.id = *id;
+    return show_id({asked, job.view, &job.schemas}).map([](std::string body) {
+      return Step{.response = std::move(body)};
+    });
+  };
+}
+
+// The id is the one that Kafka's clients see.
+std::string describe_cluster(service::Service& service) {
+  return R"({"scope":{"path":[],"clusters":{"kafka-cluster":)" +
+         json_of_string(std::get<StatusAnswer>(service.status()).cluster) +
+         R"(,"schema-registry-cluster":"schema-registry"}}})";
+}
+
+std::string describe_release(service::Service& /*service*/) {
+  return R"({"version":")" BELLWETHER_VERSION R"(","commitId":"unknown"})";
+}
 
 Task version_deletion_task(Call call) {
   return task_of(std::move(call), [](const View& view, const Call& asked) {

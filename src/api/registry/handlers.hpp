@@ -1,4 +1,4 @@
-// api/registry/handlers.hpp: connects the calls for deletions, configs and modes to their rules.
+// api/registry/handlers.hpp: connects the calls for GUIDs, metadata, deletions, configs and modes to their rules.
 #pragma once
 
 #include <string>
@@ -6,8 +6,13 @@
 #include "api/registry/call.hpp"
 #include "api/registry/queries.hpp"
 #include "api/registry/task.hpp"
+#include "service/service.hpp"
 
 namespace bellwether::registry {
+
+Task guid_task(Call call);
+std::string describe_cluster(service::Service& service);
+std::string describe_release(service::Service& service);
 
 Task version_deletion_task(Call call);
 Task subject_deletion_task(Call call);

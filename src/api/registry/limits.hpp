@@ -35,11 +35,19 @@ constexpr std::chrono::milliseconds turn_within{10'000};
 // A call waits this long at a node that is no member yet, which is less than the timeout of franz-go's client.
 constexpr std::chrono::milliseconds membership_within{3'000};
 
+// A call that needs more jobs than these goes on only as one of a few, so that some calls finish under overload.
+constexpr std::size_t short_call_jobs_max = 4;
+constexpr std::size_t long_calls_max = 4;
+
 constexpr std::size_t parsed_bytes_max = std::size_t{32} << 20;
+constexpr std::size_t outlines_bytes_max = std::size_t{4} << 20;
+constexpr std::size_t verdicts_bytes_max = std::size_t{4} << 20;
 
 constexpr std::size_t decoded_values_max = 10'000;
 // A call stops decoding further values after either of these.
 constexpr std::size_t decoded_bytes_max = std::size_t{4} << 20;
 constexpr std::chrono::milliseconds decoding_within{100};
+// A call's time for parsing does not count for that, up to this much.
+constexpr std::chrono::milliseconds parsing_for_values_within{1'000};
 
 }  // namespace bellwether::registry

@@ -2,65 +2,80 @@
 
 #include <utility>
 
-#include "api/registry/fingerprint.hpp"
 #include "api/registry/limits.hpp"
 #include "schema/parse.hpp"
 
 namespace bellwether::registry {
 namespace {
 
-// The factors are for dense texts, whose parsed forms are the largest. A Protobuf schema also has its own copies
-// of the built-in files.
-std::size_t estimate_parsed_bytes(const schema::Source& source) {
-  const std::size_t bytes_per_byte = source.format == schema::Format::avro ? 48 : 128;
-  const std::size_t overhead = std::size_t{source.format == schema::Format::avro ? 8U : 128U} << 10;
-  std::size_t bytes = source.text.size();
-  for (const schema::Import& one : source.imports) bytes += one.name.size() + one.text.size();
-  return overhead + bytes_per_byte * bytes;
+// Texts with one fingerprint may differ in their spelling, so the key also has the revision that stored the text.
+std::string key_of_id(const View& view, SchemaId id) {
+  return std::string(view.fingerprint(id)) + std::to_string(view.text_revision(id));
 }
 
 }  // namespace
 
-// The key hashes the text as it was sent. Its last letter keeps it apart from the fingerprints of stored schemas.
-Result<schema::SchemaPtr> ParsedSchemas::of_request(const View& view, const SchemaText& schema,
-                                                    const std::vector<StoredImport>& imports,
-                                                    bool normalize) {
-  std::string key = fingerprint_of(view, schema.format, schema.text, schema.references);
-  key += normalize ? 'n' : 'r';
-  const Cached* cached = find(key);
-  return (cached != nullptr ? *cached : add(std::move(key), schema, imports, normalize)).parsed;
+// The last letter of the key keeps it apart from those of stored schemas.
+ParsedSchema ParsedSchemas::of_request(const Fingerprint& as_sent, const SchemaText& schema,
+                                       const std::vector<StoredImport>& imports, bool normalize) {
+  std::string key = as_sent + (normalize ? 'n' : 'r');
+  if (const ParsedSchema* cached = entries_.find(key)) return *cached;
+  schema::Source source = source_of(schema, imports);
+  source.normalize = normalize;
+  ParsedSchema parsed{schema::parse(source)};
+  if (!parsed.schema) {
+    parsed.violation = parsed.schema.error().what;
+    source.is_lenient = true;
+    parsed.schema = schema::parse(source);
+  }
+  return add(std::move(key), std::move(parsed));
 }
 
 Result<schema::SchemaPtr> ParsedSchemas::of_id(const View& view, SchemaId id) {
-  std::string key(view.fingerprint(id));
-  if (const Cached* cached = find(key)) return cached->parsed;
+  std::string key = key_of_id(view, id);
+  if (const ParsedSchema* cached = entries_.find(key)) return cached->schema;
   const auto stored = view.schema(id);
   if (!stored) return failure(std::errc::invalid_argument, "the id has no text");
   const auto imports = imports_of(view, *stored);
   if (!imports) return failure(std::errc::invalid_argument, imports.error().message);
-  return add(std::move(key), *stored, *imports, false).parsed;
+  schema::Source source = source_of(*stored, *imports);
+  source.is_lenient = true;
+  return add(std::move(key), {schema::parse(source)}).schema;
 }
 
-const ParsedSchemas::Cached* ParsedSchemas::find(std::string_view key) {
-  const auto found = by_key_.find(key);
-  if (found == by_key_.end()) return nullptr;
-  entries_.splice(entries_.begin(), entries_, found->second);
-  return &entries_.front();
+bool ParsedSchemas::is_parsed(const View& view, SchemaId id) {
+  return entries_.find(key_of_id(view, id)) != nullptr;
 }
 
-const ParsedSchemas::Cached& ParsedSchemas::add(std::string key, const SchemaText& schema,
-                                                const std::vector<StoredImport>& imports, bool normalize) {
-  schema::Source source{.format = schema.format, .text = std::string(schema.text), .normalize = normalize};
+std::optional<schema::Outline> ParsedSchemas::outline_of(const View& view, SchemaId id) {
+  std::string key = key_of_id(view, id);
+  if (const auto* cached = outlines_.find(key)) return *cached;
+  const auto parsed = of_id(view, id);
+  const auto outline = parsed ? std::optional((*parsed)->outline()) : std::nullopt;
+  outlines_.add(std::move(key), outline);
+  outlines_.trim_to(outlines_bytes_max);
+  return outline;
+}
+
+bool ParsedSchemas::knows_outline(const View& view, SchemaId id) {
+  return outlines_.find(key_of_id(view, id)) != nullptr;
+}
+
+// The cache makes space before the parse, which needs the most memory. One entry stays, for the comparison with the new one.
+schema::Source ParsedSchemas::source_of(const SchemaText& schema, const std::vector<StoredImport>& imports) {
+  entries_.trim(1, [this] { return counted_bytes() > parsed_bytes_max; });
+  schema::Source source{.format = schema.format, .text = std::string(schema.text), .shared = &shared_};
   for (const StoredImport& one : imports) source.imports.push_back({one.name, std::string(one.text)});
-  const std::size_t bytes = estimate_parsed_bytes(source);
-  for (; entries_.size() > 1 && bytes_ + bytes > parsed_bytes_max; entries_.pop_back()) {
-    bytes_ -= entries_.back().bytes;
-    by_key_.erase(entries_.back().key);
-  }
-  entries_.push_front({std::move(key), schema::parse(source), bytes});
-  by_key_.emplace(entries_.front().key, entries_.begin());
-  bytes_ += bytes;
-  return entries_.front();
+  return source;
+}
+
+ParsedSchema ParsedSchemas::add(std::string key, ParsedSchema parsed) {
+  const std::size_t bytes =
+      (parsed.schema ? (*parsed.schema)->memory_bytes() : parsed.schema.error().what.size()) +
+      parsed.violation.value_or("").size();
+  entries_.add(std::move(key), parsed, bytes);
+  entries_.trim(2, [this] { return counted_bytes() > parsed_bytes_max; });
+  return parsed;
 }
 
 }  // namespace bellwether::registry

@@ -10,6 +10,7 @@
 #include "api/registry/keys.hpp"
 #include "api/registry/permissions.hpp"
 #include "api/registry/responses.hpp"
+#include "api/registry/schema_formats.hpp"
 
 namespace bellwether::registry {
 namespace {
@@ -18,20 +19,19 @@ Listing listing_for(const Query& query) {
   return {query.call.parameters.offset, query.call.parameters.limit};
 }
 
-// Calls `write` with the schema in the form that the client wants. Other types than Protobuf have only one.
+// Calls `write` with the schema in the form that the client wants.
 template <typename Write>
 Checked<std::string> write_schema_of(const Query& query, SchemaId id, const Write& write) {
-  auto stored = query.view.schema(id);
+  const auto stored = query.view.schema(id);
   if (!stored) return no_such_id(std::to_string(id));
-  std::optional<std::string> serialized;
-  if (query.schemas != nullptr && stored->format == schema::Format::protobuf) {
-    if (const auto parsed = query.schemas->of_id(query.view, id)) serialized = (*parsed)->serialized();
-  }
-  if (serialized) stored->text = *serialized;
-  return write(*stored);
+  const TextFormat format = query.call.parameters.format;
+  if (!changes_text(format, *stored)) return write(ShownSchema{*stored});
+  auto text = formatted_text(format, query.schemas->of_id(query.view, id));
+  if (!text) return tl::unexpected(text.error());
+  return write(ShownSchema{*stored, *std::move(text)});
 }
 
-std::string bare_text(const SchemaText& schema) { return std::string(schema.text); }
+std::string bare_text(const ShownSchema& schema) { return std::string(schema.text()); }
 
 Checked<Version> find_version(const Query& query, bool with_deleted) {
   const Call& call = query.call;
@@ -96,7 +96,7 @@ Checked<std::string> list_schemas(const Query& query) {
     }
     return std::ranges::all_of(shown, [&](const Version& version) {
       return listing.add([&] {
-        return json_of_version(subject, version, query.view.schema(version.id).value_or(SchemaText()));
+        return json_of_version(subject, version, {query.view.schema(version.id).value_or(SchemaText())});
       });
     });
   });
@@ -106,7 +106,7 @@ Checked<std::string> list_schemas(const Query& query) {
 Checked<std::string> show_version(const Query& query) {
   const auto version = find_version(query, query.call.parameters.deleted);
   if (!version) return tl::unexpected(version.error());
-  return write_schema_of(query, version->id, [&](const SchemaText& schema) {
+  return write_schema_of(query, version->id, [&](const ShownSchema& schema) {
     return json_of_version(query.call.subject, *version, schema);
   });
 }

@@ -1,5 +1,5 @@
 // api/registry/queries.hpp: the calls that only read. Each function returns the body of the response.
-// Threads: any. `schemas` is null unless the call has format=serialized, and then runs as the registry's job (SR13).
+// Threads: any. `schemas` is null unless the call has a `format`, and then runs as the registry's job (SR13).
 #pragma once
 
 #include <string>

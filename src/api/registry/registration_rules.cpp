@@ -1,6 +1,7 @@
 #include "api/registry/registration_rules.hpp"
 
 #include <algorithm>
+#include <span>
 #include <string>
 
 #include "api/registry/comparer.hpp"
@@ -8,21 +9,10 @@
 #include "api/registry/keys.hpp"
 #include "api/registry/limits.hpp"
 #include "api/registry/setting_rules.hpp"
+#include "api/registry/version_finder.hpp"
 
 namespace bellwether::registry {
 namespace {
-
-// Returns the version that already is what the request asks for. A second import thus leaves a soft deletion alone.
-std::optional<Version> find_registered(const View& view, std::span<const Version> versions,
-                                       const SchemaRequest& request, const Fingerprint& fingerprint) {
-  std::vector<Version> fitting;
-  for (const Version& version : versions) {
-    const bool is_meant = version.number == request.version.value_or(version.number);
-    const bool counts = !version.is_deleted || (request.version && request.id);
-    if (is_meant && counts && version.id == request.id.value_or(version.id)) fitting.push_back(version);
-  }
-  return find_version_with(view, fitting, fingerprint);
-}
 
 Checked<void> check_import(const View& view, std::string_view subject, const SchemaRequest& request,
                            const Candidate& candidate) {
@@ -31,7 +21,7 @@ Checked<void> check_import(const View& view, std::string_view subject, const Sch
                                              " is in the mode IMPORT, where a new version needs an id");
   }
   const std::string_view owner = view.fingerprint(*request.id);
-  if (!owner.empty() && owner != candidate.fingerprint)
+  if (!owner.empty() && !std::ranges::contains(candidate.fingerprints, owner))
     return reject(Code::refused_by_mode,
                   "the id " + std::to_string(*request.id) + " belongs to another schema");
   if (const auto taken = view.version(subject, request.version.value_or(latest_version))) {
@@ -46,17 +36,23 @@ Checked<void> check_mode_and_schema(const View& view, std::string_view subject, 
                                     const Candidate& candidate) {
   if (auto writable = check_writable(view, subject); !writable) return writable;
   if (view.mode(subject) == Mode::importing) return check_import(view, subject, request, candidate);
-  if (request.id || request.version) {
-    return reject(Code::refused_by_mode, "a request can choose its id or version only while the subject " +
+  if (request.id) {
+    return reject(Code::refused_by_mode, "a request can choose its id only while the subject " +
                                              in_quotes(subject) + " is in the mode IMPORT");
   }
   return check_valid(candidate);
 }
 
 // A new version follows the soft-deleted ones, too.
-Checked<VersionNumber> choose_number(std::string_view subject, std::span<const Version> versions,
-                                     const SchemaRequest& request) {
-  const VersionNumber chosen = request.version.value_or(versions.empty() ? 1 : versions.back().number + 1);
+Checked<VersionNumber> choose_number(const View& view, std::string_view subject,
+                                     std::span<const Version> versions, const SchemaRequest& request) {
+  const VersionNumber next = versions.empty() ? 1 : versions.back().number + 1;
+  const VersionNumber chosen = request.version.value_or(next);
+  if (chosen != next && view.mode(subject) != Mode::importing) {
+    return reject(Code::invalid_schema, "the request names version " + std::to_string(chosen) +
+                                            ", and the next version of the subject " + in_quotes(subject) +
+                                            " is " + std::to_string(next));
+  }
   if (versions.size() < subject_versions_max && chosen <= number_max) return chosen;
   return reject(Code::invalid_version, "the subject " + in_quotes(subject) + " can have " +
                                            std::to_string(subject_versions_max) +
@@ -65,12 +61,12 @@ Checked<VersionNumber> choose_number(std::string_view subject, std::span<const V
 }
 
 Checked<SchemaId> choose_id(const View& view, std::span<const Version> versions, const SchemaRequest& request,
-                            const Fingerprint& fingerprint) {
+                            const Candidate& candidate) {
   if (request.id) {
     if (!view.fingerprint(*request.id).empty()) return *request.id;
   } else {
-    if (const auto own = find_version_with(view, versions, fingerprint)) return own->id;
-    if (const auto known = view.ids_with(fingerprint); !known.empty()) return known.front();
+    if (const auto own = exact_versions(view, versions, candidate); !own.empty()) return own.back().id;
+    if (const auto known = view.ids_with(candidate.fingerprint); !known.empty()) return known.front();
   }
   if (view.size_of(keys::ids()).records >= ids_max) {
     return reject(Code::full,
@@ -78,7 +74,7 @@ Checked<SchemaId> choose_id(const View& view, std::span<const Version> versions,
                       " ids; delete versions permanently, and then call DELETE /schemas?unused=true",
                   ErrorCode::store_full);
   }
-  return request.id ? *request.id : derive_id(view, fingerprint);
+  return request.id ? *request.id : derive_id(view, candidate.fingerprint);
 }
 
 // The last fifth of the store is kept for locks and leases (SR12).
@@ -92,29 +88,24 @@ Checked<void> check_store_size(const View& view, const Edit& edit, std::uint64_t
 
 }  // namespace
 
-std::optional<Version> find_version_with(const View& view, std::span<const Version> versions,
-                                         const Fingerprint& fingerprint) {
-  const std::vector<SchemaId> ids = view.ids_with(fingerprint);
-  std::optional<Version> found;
-  for (const Version& version : versions) {
-    const bool is_better = !found || found->is_deleted || !version.is_deleted;
-    if (is_better && std::ranges::binary_search(ids, version.id)) found = version;
-  }
-  return found;
+std::vector<Version> versions_meant_by(const SchemaRequest& request, std::vector<Version> versions) {
+  std::erase_if(versions, [&request](const Version& version) {
+    const bool counts = !version.is_deleted || (request.version && request.id);
+    return !counts || version.number != request.version.value_or(version.number) ||
+           version.id != request.id.value_or(version.id);
+  });
+  return versions;
 }
 
 Checked<Registration> decide_registration(const View& view, std::string_view subject,
                                           const SchemaRequest& request, const Candidate& candidate,
                                           std::uint64_t store_bytes_max) {
   const std::vector<Version> versions = view.versions(subject);
-  // This comes before all checks, so that producers keep working in any mode and with an imported text (SR3, SR7).
-  if (const auto registered = find_registered(view, versions, request, candidate.fingerprint))
-    return Registration{.version = *registered};
   if (auto allowed = check_mode_and_schema(view, subject, request, candidate); !allowed)
     return tl::unexpected(allowed.error());
-  const auto chosen = choose_number(subject, versions, request);
+  const auto chosen = choose_number(view, subject, versions, request);
   if (!chosen) return tl::unexpected(chosen.error());
-  const auto id = choose_id(view, versions, request, candidate.fingerprint);
+  const auto id = choose_id(view, versions, request, candidate);
   if (!id) return tl::unexpected(id.error());
 
   Registration registration{.version = {.number = *chosen, .id = *id}, .edit = Edit(view)};

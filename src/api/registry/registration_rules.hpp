@@ -3,8 +3,6 @@
 #pragma once
 
 #include <cstdint>
-#include <optional>
-#include <span>
 #include <string_view>
 #include <vector>
 
@@ -18,18 +16,17 @@ namespace bellwether::registry {
 
 struct Registration {
   Version version = {};
-  // The edit is empty if the subject has the version already.
   Edit edit = {};
   // The edit may be written only if the schema is compatible with these versions.
   std::vector<Version> must_fit = {};
 };
 
+// Returns the versions that may already be what the request asks for. A second import thus leaves a soft deletion alone.
+std::vector<Version> versions_meant_by(const SchemaRequest& request, std::vector<Version> versions);
+
+// The subject does not have the schema yet.
 Checked<Registration> decide_registration(const View& view, std::string_view subject,
                                           const SchemaRequest& request, const Candidate& candidate,
                                           std::uint64_t store_bytes_max);
-
-// Returns the last of the versions that has the fingerprint, and prefers a live one.
-std::optional<Version> find_version_with(const View& view, std::span<const Version> versions,
-                                         const Fingerprint& fingerprint);
 
 }  // namespace bellwether::registry

@@ -22,6 +22,8 @@ namespace {
 
 using Json = nlohmann::json;
 
+constexpr std::string_view default_context = ":.:";
+
 Checked<Json> parse_object(std::string_view body, Code code) {
   if (excess_of(body, {.values_max = request_values_max}) != JsonExcess::none)
     return reject(code, "the body has more than " + std::to_string(request_values_max) + " names and values");
@@ -62,13 +64,14 @@ Checked<std::optional<std::uint32_t>> read_number(const Json& object, const char
 }
 
 Checked<Reference> read_reference(const Json& item) {
-  Reference reference{.name = std::string(string_in(field_in(item, "name"))),
-                      .subject = std::string(string_in(field_in(item, "subject")))};
+  Reference reference{.name = std::string(string_in(field_in(item, "name")))};
   if (reference.name.empty() || reference.name.size() > reference_name_bytes_max) {
     return reject(Code::invalid_schema,
                   "name must be a string of 1 to " + std::to_string(reference_name_bytes_max) + " bytes");
   }
-  if (auto valid = check_subject(reference.subject); !valid) return tl::unexpected(valid.error());
+  auto subject = read_subject(string_in(field_in(item, "subject")));
+  if (!subject) return tl::unexpected(subject.error());
+  reference.subject = *std::move(subject);
   const auto version = read_number(item, "version", Code::invalid_schema);
   if (!version) return tl::unexpected(version.error());
   reference.version = version->value_or(latest_version);
@@ -109,12 +112,18 @@ bool is_clean_utf8(std::string_view text) {
   return true;
 }
 
-// Contexts are not supported. Clients ask for all of them with the prefix ":*:".
+TextFormat text_format_named(std::string_view name) {
+  if (name.empty() || name == "default") return TextFormat::stored;
+  if (name == "serialized") return TextFormat::serialized;
+  return name == "resolved" ? TextFormat::resolved : TextFormat::unknown;
+}
+
+// There is only the default context. Clients ask for all of them with the prefix ":*:".
 std::string read_subject_prefix(std::string_view query) {
   std::string sent(http::query_value(query, "subjectPrefix").value_or(""));
   std::ranges::replace(sent, '+', ' ');
   const std::string prefix = percent_decoded(sent);
-  return prefix.starts_with(":*:") ? prefix.substr(3) : prefix;
+  return prefix.starts_with(":*:") || prefix.starts_with(default_context) ? prefix.substr(3) : prefix;
 }
 
 }  // namespace
@@ -132,7 +141,7 @@ Parameters read_parameters(std::string_view query) {
                         .force = flag("force"),
                         .verbose = flag("verbose"),
                         .unused = flag("unused"),
-                        .serialized = value("format") == "serialized",
+                        .format = text_format_named(value("format")),
                         // This parameter belongs to /v1/decode, so it has the spellings of the rest of /v1.
                         .local = http::has_flag(query, "local"),
                         .subject_prefix = read_subject_prefix(query),
@@ -142,7 +151,8 @@ Parameters read_parameters(std::string_view query) {
   return parameters;
 }
 
-Checked<void> check_subject(std::string_view subject) {
+Checked<std::string> read_subject(std::string_view subject) {
+  if (subject.starts_with(default_context)) subject.remove_prefix(default_context.size());
   if (subject.empty() || subject.size() > subject_bytes_max)
     return reject(Code::invalid_subject,
                   "a subject has 1 to " + std::to_string(subject_bytes_max) + " bytes");
@@ -151,10 +161,11 @@ Checked<void> check_subject(std::string_view subject) {
                   "the subject " + in_quotes(subject) + " must be UTF-8 without control characters");
   }
   if (subject.starts_with(':')) {
-    return reject(Code::invalid_subject, "the subject " + in_quotes(subject) +
-                                             " begins with a colon, and contexts are not supported");
+    return reject(Code::invalid_subject,
+                  "the subject " + in_quotes(subject) +
+                      " begins with a colon, and only the default context is supported");
   }
-  return {};
+  return std::string(subject);
 }
 
 Checked<VersionNumber> read_version(std::string_view text) {

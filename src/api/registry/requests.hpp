@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <limits>
 #include <optional>
 #include <string>
@@ -15,6 +16,8 @@
 
 namespace bellwether::registry {
 
+enum class TextFormat : std::uint8_t { stored, serialized, resolved, unknown };
+
 struct Parameters {
   bool deleted = false;
   bool deleted_only = false;
@@ -25,7 +28,7 @@ struct Parameters {
   bool force = false;
   bool verbose = false;
   bool unused = false;
-  bool serialized = false;
+  TextFormat format = TextFormat::stored;
   bool local = false;
   std::string subject_prefix = {};
   std::size_t offset = 0;
@@ -44,7 +47,8 @@ struct SchemaRequest {
 };
 
 Parameters read_parameters(std::string_view query);
-Checked<void> check_subject(std::string_view subject);
+// Returns the subject without the prefix of the default context.
+Checked<std::string> read_subject(std::string_view subject);
 Checked<VersionNumber> read_version(std::string_view text);
 
 Checked<SchemaRequest> read_schema_request(std::string_view body);

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "api/registry/guids.hpp"
 #include "api/registry/limits.hpp"
 #include "base/join.hpp"
 #include "base/size_text.hpp"
@@ -16,7 +17,9 @@ std::string without_line_break(JsonWriter& out) {
   return text;
 }
 
-void write_schema(JsonWriter& out, const SchemaText& schema) {
+void write_schema(JsonWriter& out, const ShownSchema& shown) {
+  const SchemaText& schema = shown.stored;
+  if (const auto guid = guid_of(schema)) out.word("guid", text_of(*guid));
   out.word("schemaType", name_of(schema.format));
   if (!schema.references.empty()) {
     out.open_list("references");
@@ -26,7 +29,8 @@ void write_schema(JsonWriter& out, const SchemaText& schema) {
     }
     out.close_list();
   }
-  out.text("schema", schema.text);
+  out.text("schema", shown.text());
+  if (!shown.parse_error.empty()) out.text("parseError", shown.parse_error);
 }
 
 }  // namespace
@@ -40,13 +44,13 @@ std::string json_of_numbers(std::span<const std::uint32_t> numbers) {
   return "[" + join(numbers, ",", [](std::uint32_t one) { return std::to_string(one); }) + "]";
 }
 
-std::string json_of_schema(const SchemaText& schema) {
+std::string json_of_schema(const ShownSchema& schema) {
   JsonWriter out;
   write_schema(out.open_object(), schema);
   return without_line_break(out.close_object());
 }
 
-std::string json_of_version(std::string_view subject, const Version& version, const SchemaText& schema) {
+std::string json_of_version(std::string_view subject, const Version& version, const ShownSchema& schema) {
   JsonWriter out;
   out.open_object().text("subject", subject).number("version", version.number).number("id", version.id);
   if (version.is_deleted) out.flag("deleted", true);
@@ -83,6 +87,10 @@ tl::unexpected<Rejection> no_such_version(std::string_view subject, VersionNumbe
 
 tl::unexpected<Rejection> no_such_id(std::string_view id) {
   return reject(Code::no_schema, "the schema with the id " + in_quotes(id) + " was not found");
+}
+
+tl::unexpected<Rejection> no_such_guid(std::string_view guid) {
+  return reject(Code::no_schema, "the schema with the GUID " + in_quotes(guid) + " was not found");
 }
 
 tl::unexpected<Rejection> reject_as(Code code, const ErrorAnswer& error) {

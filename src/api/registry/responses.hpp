@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -14,10 +15,20 @@
 
 namespace bellwether::registry {
 
+struct ShownSchema {
+  SchemaText stored = {};
+  // This replaces the stored text in the response.
+  std::optional<std::string> formatted = {};
+  // An import is told why its text cannot be parsed.
+  std::string parse_error = {};
+
+  std::string_view text() const { return formatted ? *formatted : stored.text; }
+};
+
 std::string json_of_string(std::string_view text);
 std::string json_of_numbers(std::span<const std::uint32_t> numbers);
-std::string json_of_schema(const SchemaText& schema);
-std::string json_of_version(std::string_view subject, const Version& version, const SchemaText& schema);
+std::string json_of_schema(const ShownSchema& schema);
+std::string json_of_version(std::string_view subject, const Version& version, const ShownSchema& schema);
 // Confluent's API has two names for the level.
 std::string json_of_config(const Config& config, std::string_view level_field);
 std::string json_of_mode(Mode mode);
@@ -27,6 +38,7 @@ std::string describe_version(std::string_view subject, VersionNumber at);
 tl::unexpected<Rejection> no_such_subject(std::string_view subject);
 tl::unexpected<Rejection> no_such_version(std::string_view subject, VersionNumber at);
 tl::unexpected<Rejection> no_such_id(std::string_view id);
+tl::unexpected<Rejection> no_such_guid(std::string_view guid);
 // Translates an error of the node, with its hint.
 tl::unexpected<Rejection> reject_as(Code code, const ErrorAnswer& error);
 

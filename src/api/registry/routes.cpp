@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <utility>
 
 #include "api/registry/decode_task.hpp"
 #include "api/registry/handlers.hpp"
@@ -17,28 +18,35 @@ namespace {
 using http::Method;
 using Read = Route::Read;
 
+constexpr bool stale_first = true;
+constexpr bool latest_only = false;
+constexpr bool with_text = true;
+
 Cost cost_of_setting(const Query& /*query*/) { return {.records = 3}; }
 
 // Reads by id are the most frequent calls, so they come first.
 constexpr auto route_table = std::to_array<Route>({
-    {Method::get, "/schemas/ids/{id}", Action::read, Read{show_id, cost_of_id, true}, true},
-    {Method::get, "/schemas/ids/{id}/schema", Action::read, Read{show_text_of_id, cost_of_id, true}, true},
+    {Method::get, "/schemas/ids/{id}", Action::read, Read{show_id, cost_of_id}, stale_first, with_text},
+    {Method::get, "/schemas/ids/{id}/schema", Action::read, Read{show_text_of_id, cost_of_id}, stale_first,
+     with_text},
     {Method::get, "/schemas/ids/{id}/subjects", Action::read, Read{list_subjects_of_id, cost_of_uses}},
     {Method::get, "/schemas/ids/{id}/versions", Action::read, Read{list_versions_of_id, cost_of_uses}},
+    {Method::get, "/schemas/guids/{guid}", Action::read, guid_task, stale_first, with_text},
     {Method::get, "/schemas", Action::read, Read{list_schemas, unknown_cost}},
     {Method::remove, "/schemas", Action::operate, unused_ids_task},
     {Method::get, "/schemas/types", Action::read, std::string_view(R"(["JSON","PROTOBUF","AVRO"])")},
 
     {Method::get, "/subjects", Action::read, Read{list_subjects, cost_of_subjects}},
-    {Method::post, "/subjects/{subject}", Action::read, lookup_task},
+    {Method::post, "/subjects/{subject}", Action::read, lookup_task, latest_only, with_text},
     {Method::remove, "/subjects/{subject}", Action::manage, subject_deletion_task},
     {Method::get, "/subjects/{subject}/versions", Action::read, Read{list_versions, cost_of_versions}},
-    {Method::post, "/subjects/{subject}/versions", Action::add_version, registration_task},
-    {Method::get, "/subjects/{subject}/versions/{version}", Action::read,
-     Read{show_version, cost_of_version, true}},
+    {Method::post, "/subjects/{subject}/versions", Action::add_version, registration_task, latest_only,
+     with_text},
+    {Method::get, "/subjects/{subject}/versions/{version}", Action::read, Read{show_version, cost_of_version},
+     latest_only, with_text},
     {Method::remove, "/subjects/{subject}/versions/{version}", Action::manage, version_deletion_task},
     {Method::get, "/subjects/{subject}/versions/{version}/schema", Action::read,
-     Read{show_text_of_version, cost_of_version, true}},
+     Read{show_text_of_version, cost_of_version}, latest_only, with_text},
     {Method::get, "/subjects/{subject}/versions/{version}/referencedby", Action::read,
      Read{list_referrers, unknown_cost}},
 
@@ -62,7 +70,9 @@ constexpr auto route_table = std::to_array<Route>({
 
     {Method::get, "/contexts", Action::read, std::string_view(R"(["."])")},
     {Method::get, "/associations/", Action::read, std::string_view("[]")},
-    {Method::post, decode_path, Action::read, decode_task, true},
+    {Method::get, "/v1/metadata/id", Action::read, describe_cluster},
+    {Method::get, "/v1/metadata/version", Action::read, describe_release},
+    {Method::post, decode_path, Action::read, decode_task, stale_first},
 });
 
 constexpr std::array<std::string_view, 7> registry_roots{"schemas", "subjects", "compatibility", "config",
@@ -88,10 +98,14 @@ bool fits_pattern(std::string_view path, std::string_view pattern) {
 
 Checked<void> read_segment(Call& call, std::string_view name, std::string_view segment) {
   if (name == "{subject}") {
-    call.subject = percent_decoded(segment);
-    return check_subject(call.subject);
-  }
-  if (name == "{version}") {
+    auto subject = read_subject(percent_decoded(segment));
+    if (!subject) return tl::unexpected(subject.error());
+    call.subject = *std::move(subject);
+  } else if (name == "{guid}") {
+    const auto guid = parse_guid(segment);
+    if (!guid) return no_such_guid(segment);
+    call.guid = *guid;
+  } else if (name == "{version}") {
     const auto version = read_version(segment);
     if (!version) return tl::unexpected(version.error());
     call.version = *version;
@@ -108,7 +122,7 @@ Checked<void> read_segment(Call& call, std::string_view name, std::string_view s
 std::span<const Route> routes() { return route_table; }
 
 bool is_registry_path(std::string_view path) {
-  if (path.starts_with("/v")) return path == decode_path;
+  if (path.starts_with("/v")) return path == decode_path || path.starts_with("/v1/metadata/");
   return path.starts_with('/') &&
          std::ranges::find(registry_roots, take_segment(path)) != registry_roots.end();
 }

@@ -12,6 +12,7 @@
 #include "api/registry/permissions.hpp"
 #include "api/registry/queries.hpp"
 #include "api/registry/task.hpp"
+#include "service/service.hpp"
 
 namespace bellwether::registry {
 
@@ -21,19 +22,20 @@ struct Route {
   struct Read {
     Checked<std::string> (*look)(const Query&);
     Cost (*cost)(const Query&);
-    // The response has one schema's text, which format=serialized replaces.
-    bool has_text = false;
   };
   using MakeTask = Task (*)(Call);
+  using Describe = std::string (*)(service::Service&);
 
   http::Method method;
   // A word in braces stands for one segment, and a slash at the end for any number of segments.
   std::string_view path;
   Action action;
   // A string is a constant response.
-  std::variant<std::string_view, Read, MakeTask> handler;
+  std::variant<std::string_view, Describe, Read, MakeTask> handler;
   // The call first reads the member's own copy of the store (SR5).
   bool may_be_stale = false;
+  // The response has one schema's text, which the parameter `format` may change.
+  bool has_text = false;
 };
 
 std::span<const Route> routes();
@@ -44,7 +46,7 @@ bool is_registry_path(std::string_view path);
 const Route* find_route(http::Method method, std::string_view path);
 // Returns the value of the header Allow, or an empty text for an unknown path.
 std::string allowed_methods(std::string_view path);
-// Returns a call with the subject, version and id of the path, which must belong to the route.
+// Returns a call with the subject, version, id and GUID of the path, which must belong to the route.
 Checked<Call> read_path(const Route& route, std::string_view path);
 
 }  // namespace bellwether::registry

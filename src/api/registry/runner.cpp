@@ -23,7 +23,10 @@ struct Runner::Shared {
   transport::Semaphore memory{calls_bytes_max};
   transport::Semaphore jobs{1};
   transport::Semaphore writes{1};
+  transport::Semaphore long_calls{long_calls_max};
   ParsedSchemas schemas = {};
+  Verdicts verdicts = {};
+  GuidIndex guids = {};
 };
 
 class Runner::Run : public std::enable_shared_from_this<Run> {
@@ -100,7 +103,7 @@ class Runner::Run : public std::enable_shared_from_this<Run> {
     }
     auto job = [work = work_, shared = shared_, copy = copy_, is_latest = freshness_ == Freshness::latest] {
       const View view(copy);
-      return work->task(Job{view, shared->schemas, is_latest});
+      return work->task(Job{view, shared->schemas, shared->verdicts, shared->guids, is_latest});
     };
     auto on_done = [weak = weak_from_this(), turn = std::move(job_turn_)](Checked<Step> step) mutable {
       turn.reset();
@@ -115,13 +118,25 @@ class Runner::Run : public std::enable_shared_from_this<Run> {
       freshness_ = Freshness::latest;
       return read();
     }
-    if (step->edit.is_empty())
-      return step->response ? finish(*std::move(step->response)) : later(&Run::await_job)();
+    if (step->edit.is_empty()) return step->response ? finish(*std::move(step->response)) : go_on();
+    long_turn_.reset();
     copy_ = {};
     if (!write_turn_)
       write_turn_ = std::make_shared<Permit>(shared_->writes.acquire(1, later(&Run::on_write_turn)));
     if (*write_turn_) return write(*std::move(step));
     waits_since_ = Clock::now();
+  }
+
+  // All writes wait for a call that has the turn to write, so that call must not wait for others.
+  void go_on() {
+    if (++jobs_ >= short_call_jobs_max && !long_turn_ && !write_turn_) {
+      long_turn_ = shared_->long_calls.acquire(1, later(&Run::read));
+      if (!long_turn_) {
+        copy_ = {};
+        return;
+      }
+    }
+    later (&Run::await_job)();
   }
 
   // The write that was in flight has outdated the edit, so the task decides again.
@@ -161,6 +176,7 @@ class Runner::Run : public std::enable_shared_from_this<Run> {
 
   void finish(Checked<std::string> result) {
     job_turn_.reset();
+    long_turn_.reset();
     write_turn_.reset();
     work_.reset();
     copy_ = {};
@@ -179,6 +195,9 @@ class Runner::Run : public std::enable_shared_from_this<Run> {
 
   state::Store copy_;
   Permit job_turn_;
+  Permit long_turn_;
+  // This counts the jobs that have ended without a response or an edit.
+  std::size_t jobs_ = 0;
   // A write in flight shares this permit.
   std::shared_ptr<Permit> write_turn_;
   Clock::time_point waits_since_;

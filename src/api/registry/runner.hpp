@@ -6,6 +6,9 @@
 //    |              +-- no edit ---+                   |                    |
 //    +------------------------------ after a wait -----+-- conflict, more --+
 //
+// A call that has had `short_call_jobs_max` jobs waits until it is one of `long_calls_max`. Otherwise many long calls would take
+// turns until all their clients have given up.
+//
 // Bounds:  one job and one write at a time, and `calls_bytes_max` for all calls. The job and the write own their
 //          permits, so a call that is dropped at any point leaves neither of them taken.
 // Threads: the I/O thread.

@@ -10,11 +10,20 @@
 #include "api/registry/permissions.hpp"
 #include "api/registry/registration_rules.hpp"
 #include "api/registry/responses.hpp"
+#include "api/registry/schema_formats.hpp"
+#include "api/registry/version_finder.hpp"
 #include "base/base64.hpp"
 #include "base/join.hpp"
 
 namespace bellwether::registry {
 namespace {
+
+// An id stands for one fingerprint, so no other schema is close enough.
+VersionFinder::Progress find_imported(const View& view, const std::vector<Version>& versions,
+                                      const Candidate& candidate) {
+  const std::vector<Version> exact = exact_versions(view, versions, candidate);
+  return {.version = exact.empty() ? std::nullopt : std::optional(exact.back())};
+}
 
 // Each step decides anew from its view. It gets the parsed schemas from the cache, and skips the comparisons that have passed.
 class SchemaTask {
@@ -38,16 +47,22 @@ class SchemaTask {
   }
 
   Checked<Step> add_version(const Job& job, const Candidate& candidate) {
-    if (request_->id || request_->version) {
+    if (request_->id) {
       if (auto allowed = check_permission(call_.grant, Action::operate); !allowed)
         return tl::unexpected(allowed.error());
     }
+    // This comes before all checks, so that producers keep working in any mode and with an imported text (SR3, SR7).
+    const std::vector<Version> meant = versions_meant_by(*request_, job.view.versions(call_.subject));
+    const auto search = request_->id ? find_imported(job.view, meant, candidate)
+                                     : finder_.find_next(job.view, job.schemas, candidate, meant);
+    if (!search.is_done) return Step();
+    if (search.version) return respond_with(job, *search.version, candidate);
     auto registration =
         decide_registration(job.view, call_.subject, *request_, candidate, call_.store_bytes_max);
     if (!registration) return tl::unexpected(registration.error());
     const Level level = *job.view.config(call_.subject).level;
     const auto progress =
-        comparer_.compare_next(job.view, job.schemas, candidate, level, registration->must_fit);
+        comparer_.compare_next(job.view, job.schemas, job.verdicts, candidate, level, registration->must_fit);
     if (!progress) return tl::unexpected(progress.error());
     if (!progress->is_done) return Step();
     if (!progress->incompatibilities.empty()) {
@@ -57,19 +72,22 @@ class SchemaTask {
                                             join(progress->incompatibilities, "; "));
     }
     const Version& version = registration->version;
-    return Step{.edit = std::move(registration->edit),
-                .audit = "registered " + describe_version(call_.subject, version.number) + " with the id " +
-                         std::to_string(version.id),
-                .response = json_of_registered(job.view, version, candidate)};
+    Checked<Step> step = respond_with(job, version, candidate);
+    if (!step) return step;
+    step->edit = std::move(registration->edit);
+    step->audit = "registered " + describe_version(call_.subject, version.number) + " with the id " +
+                  std::to_string(version.id);
+    return step;
   }
 
   Checked<Step> look_up(const Job& job, const Candidate& candidate) {
     std::vector<Version> versions = job.view.versions(call_.subject);
     if (!call_.parameters.deleted) std::erase_if(versions, [](const Version& one) { return one.is_deleted; });
     if (versions.empty()) return no_such_subject(call_.subject);
-    if (const auto version = find_version_with(job.view, versions, candidate.fingerprint))
-      return Step{.response = json_of_registered(job.view, *version, candidate)};
-    if (!candidate.parsed) return tl::unexpected(check_valid(candidate).error());
+    const auto search = finder_.find_next(job.view, job.schemas, candidate, versions);
+    if (!search.is_done) return Step();
+    if (search.version) return respond_with(job, *search.version, candidate);
+    if (candidate.violation) return tl::unexpected(check_valid(candidate).error());
     return reject(Code::no_schema, "the schema was not found in the subject " + in_quotes(call_.subject));
   }
 
@@ -91,7 +109,8 @@ class SchemaTask {
   Checked<Step> check(const Job& job, const Candidate& candidate, const std::vector<Version>& versions) {
     if (auto valid = check_valid(candidate); !valid) return tl::unexpected(valid.error());
     const Level level = *job.view.config(call_.subject).level;
-    const auto progress = comparer_.compare_next(job.view, job.schemas, candidate, level, versions);
+    const auto progress =
+        comparer_.compare_next(job.view, job.schemas, job.verdicts, candidate, level, versions);
     if (!progress) return tl::unexpected(progress.error());
     if (!progress->is_done) return Step();
     const std::vector<std::string>& messages = progress->incompatibilities;
@@ -101,19 +120,27 @@ class SchemaTask {
   }
 
   // An id keeps the text that it was first registered with.
-  std::string json_of_registered(const View& view, const Version& version, const Candidate& candidate) const {
-    SchemaText shown = view.schema(version.id).value_or(candidate.schema);
+  Checked<Step> respond_with(const Job& job, const Version& version, const Candidate& candidate) const {
+    const auto stored = job.view.schema(version.id);
+    ShownSchema shown{stored.value_or(candidate.schema)};
     // Python's client caches this response for its deserializers, which expect the form that its serializers send.
-    const bool is_wanted = shown.format == schema::Format::protobuf && candidate.parsed &&
-                           (call_.parameters.serialized || from_base64(request_->text));
-    const auto serialized = is_wanted ? candidate.parsed->serialized() : std::nullopt;
-    if (serialized) shown.text = *serialized;
-    return json_of_version(call_.subject, version, shown);
+    const bool is_descriptor =
+        candidate.schema.format == schema::Format::protobuf && from_base64(request_->text);
+    const TextFormat format = is_descriptor ? TextFormat::serialized : call_.parameters.format;
+    if (candidate.parsed && changes_text(format, shown.stored)) {
+      auto text = formatted_text(
+          format, stored && !is_descriptor ? job.schemas.of_id(job.view, version.id) : candidate.parsed);
+      if (!text) return tl::unexpected(text.error());
+      shown.formatted = *std::move(text);
+    }
+    if (request_->id) shown.parse_error = candidate.parse_error;
+    return Step{.response = json_of_version(call_.subject, version, shown)};
   }
 
   Call call_;
   Decide decide_;
   std::optional<SchemaRequest> request_;
+  VersionFinder finder_;
   Comparer comparer_;
 };
 

@@ -7,7 +7,9 @@
 #include <optional>
 #include <string>
 
+#include "api/registry/comparer.hpp"
 #include "api/registry/edit.hpp"
+#include "api/registry/guids.hpp"
 #include "api/registry/parsed_schemas.hpp"
 #include "api/registry/rejection.hpp"
 #include "api/registry/view.hpp"
@@ -34,6 +36,8 @@ struct Step {
 struct Job {
   const View& view;
   ParsedSchemas& schemas;
+  Verdicts& verdicts;
+  GuidIndex& guids;
   // The view is stale otherwise.
   bool is_latest;
 };

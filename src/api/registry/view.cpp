@@ -129,6 +129,11 @@ std::uint64_t View::text_bytes(SchemaId id) const {
   return record == nullptr ? 0 : record->value.size();
 }
 
+Revision View::text_revision(SchemaId id) const {
+  const KeyRecord* record = store_.keys().present(keys::text(id));
+  return record == nullptr ? 0 : record->modified;
+}
+
 const Version* latest_live(std::span<const Version> versions) {
   const auto found = std::ranges::find(versions.rbegin(), versions.rend(), false, &Version::is_deleted);
   return found == versions.rend() ? nullptr : &*found;

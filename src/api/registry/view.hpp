@@ -53,6 +53,8 @@ class View {
   // Returns the number and the counted bytes of the keys with this prefix.
   Cost size_of(std::string_view prefix) const;
   std::uint64_t text_bytes(SchemaId id) const;
+  // Returns the revision that stored the id's text, or 0 if it has none.
+  Revision text_revision(SchemaId id) const;
   std::uint64_t store_bytes() const { return store_.bytes(); }
 
  private:

@@ -4,11 +4,16 @@
 #include <array>
 #include <charconv>
 #include <cmath>
+#include <cstdint>
+#include <limits>
 #include <nlohmann/json.hpp>
+#include <optional>
 #include <set>
 #include <utility>
 
 #include "base/hex.hpp"
+#include "schema/limits.hpp"
+#include "schema/walk_budget.hpp"
 
 namespace bellwether::schema::avro {
 namespace {
@@ -84,13 +89,64 @@ std::string reference_to(const Name& name, std::string_view space) {
   return name.space == space && !kind_named(name.simple) ? name.simple : name.full();
 }
 
-// A type is defined before it is used, so the writer nests no deeper than the parsed JSON did.
+double rounded_to_float(double value) {
+  if (std::abs(value) > std::numeric_limits<float>::max()) return value;
+  std::array<char, 32> digits{};
+  const char* const end =
+      std::to_chars(digits.data(), digits.data() + digits.size(), static_cast<float>(value)).ptr;
+  std::from_chars(digits.data(), end, value);
+  return value;
+}
+
+// Java converts a default to the type of its field, or of the union's first branch. Returns nullopt if it drops the default.
+std::optional<nlohmann::json> normalized_default(const Field& field) {
+  const nlohmann::json& value = *field.default_value;
+  const bool is_union = field.type->kind == Kind::union_of && !field.type->children.empty();
+  const Kind kind = is_union ? field.type->children.front()->kind : field.type->kind;
+  if (value.is_number() && is_floating(kind)) {
+    const auto number = value.get<double>();
+    return nlohmann::json(kind == Kind::float32 ? rounded_to_float(number) : number);
+  }
+  const bool is_integral = kind == Kind::int32 || kind == Kind::int64;
+  const bool is_textual =
+      kind == Kind::string || kind == Kind::bytes || kind == Kind::enumeration || kind == Kind::fixed;
+  const bool is_kept = value.is_number()   ? is_integral && value.is_number_integer()
+                       : value.is_string() ? is_textual
+                                           : true;
+  return is_kept ? std::optional(value) : std::nullopt;
+}
+
+enum class WrittenForm : std::uint8_t { canonical, resolved, comparable, normalized };
+
+// A type is defined before it is used, so the canonical form nests no deeper than the parsed JSON did. A resolved form follows
+// the names of imported types, and needs its own bounds.
 class CanonicalWriter {
  public:
-  std::string take() { return std::move(out_); }
+  explicit CanonicalWriter(WrittenForm form) : form_(form) {}
+
+  Result<std::string> write_root(const Type& root) {
+    write(root, "");
+    if (!is_over_limit()) return std::move(out_);
+    return failure(
+        std::errc::invalid_argument,
+        "with its references written out, the schema " +
+            budget_.excess().value_or("has more than " + std::to_string(resolved_bytes_max) + " bytes"));
+  }
+
+ private:
+  // Names get longer where they are written in full.
+  static constexpr std::size_t resolved_bytes_max = 2 * limits::text_bytes_max;
+
+  bool is_over_limit() const {
+    return form_ != WrittenForm::canonical && (budget_.is_exhausted() || out_.size() > resolved_bytes_max);
+  }
+  bool normalizes() const { return form_ == WrittenForm::normalized; }
 
   void write(const Type& type, std::string_view space) {
-    if (is_named(type.kind) && (type.is_imported || !defined_.insert(&type).second)) {
+    const WalkBudget::Level level(budget_);
+    if (is_over_limit()) return;
+    const bool stays_name = type.is_imported && form_ == WrittenForm::canonical;
+    if (is_named(type.kind) && (stays_name || !defined_.insert(&type).second)) {
       append_json_string(out_, reference_to(type.name, space));
     } else if (is_primitive(type.kind) && type.attributes.empty()) {
       append_json_string(out_, name_of(type.kind));
@@ -101,10 +157,9 @@ class CanonicalWriter {
     }
   }
 
- private:
   void write_object(const Type& type, std::string_view space) {
     out_ += "{\"type\":";
-    append_json_string(out_, type.is_error ? "error" : name_of(type.kind));
+    append_json_string(out_, type.is_error && form_ < WrittenForm::comparable ? "error" : name_of(type.kind));
     if (is_named(type.kind)) {
       write_definition(type, space);
     } else if (!is_primitive(type.kind)) {
@@ -126,7 +181,7 @@ class CanonicalWriter {
   void write_definition(const Type& type, std::string_view space) {
     member("name", type.name.simple);
     if (type.name.space != space) member("namespace", type.name.space);
-    if (type.doc) member("doc", *type.doc);
+    if (type.doc && !(normalizes() && type.doc->empty())) member("doc", *type.doc);
     if (type.kind == Kind::record) {
       key("fields");
       append_list(out_, "[]", type.fields, [&](const Field& field) { write_field(field, type.name.space); });
@@ -145,14 +200,19 @@ class CanonicalWriter {
     key("type");
     write(*field.type, space);
     if (field.doc) member("doc", *field.doc);
-    if (field.default_value) {
-      key("default");
-      append_json_value(out_, *field.default_value);
+    if (field.default_value && !normalizes()) write_default(*field.default_value);
+    if (field.default_value && normalizes()) {
+      if (const auto value = normalized_default(field)) write_default(*value);
     }
     if (!field.order.empty()) member("order", field.order);
     if (!field.aliases.empty()) strings("aliases", field.aliases);
     out_ += field.attributes;
     out_ += '}';
+  }
+
+  void write_default(const nlohmann::json& value) {
+    key("default");
+    append_json_value(out_, value);
   }
 
   void key(std::string_view name) { out_.append(",\"").append(name).append("\":"); }
@@ -168,6 +228,8 @@ class CanonicalWriter {
     append_list(out_, "[]", texts, [this](const std::string& text) { append_json_string(out_, text); });
   }
 
+  const WrittenForm form_;
+  WalkBudget budget_;
   std::string out_;
   std::set<const Type*> defined_;
 };
@@ -175,9 +237,19 @@ class CanonicalWriter {
 }  // namespace
 
 std::string canonical_form_of(const Type& root) {
-  CanonicalWriter writer;
-  writer.write(root, "");
-  return writer.take();
+  return *CanonicalWriter(WrittenForm::canonical).write_root(root);
+}
+
+Result<std::string> resolved_form_of(const Type& root) {
+  return CanonicalWriter(WrittenForm::resolved).write_root(root);
+}
+
+Result<std::string> comparable_form_of(const Type& root) {
+  return CanonicalWriter(WrittenForm::comparable).write_root(root);
+}
+
+Result<std::string> normalized_form_of(const Type& root) {
+  return CanonicalWriter(WrittenForm::normalized).write_root(root);
 }
 
 std::string canonical_attributes(const nlohmann::json& declaration,

@@ -99,6 +99,7 @@ std::shared_ptr<const nlohmann::json> default_of(const nlohmann::json& value, co
 Result<void> check_defaults(const TypeGraph& graph) {
   DefaultCheck check;
   for (const Type& type : graph.types) {
+    if (type.is_imported) continue;
     for (const Field& field : type.fields) {
       if (!field.default_value || check.has_valid_default(field)) continue;
       const std::string place = "field " + in_quotes(field.name) + " of the " + describe(type) + ": ";

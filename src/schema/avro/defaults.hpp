@@ -14,7 +14,7 @@ namespace bellwether::schema::avro {
 // Returns a copy of a field's default. A float's or double's default such as "1.5" becomes a number, as in Java.
 std::shared_ptr<const nlohmann::json> default_of(const nlohmann::json& value, const Type& type);
 
-// All records must be complete, because a default may belong to a record that encloses its field.
+// Imported types are not checked. All records must be complete, because a default may belong to a record that encloses its field.
 Result<void> check_defaults(const TypeGraph& graph);
 
 }  // namespace bellwether::schema::avro

@@ -5,6 +5,7 @@
 #include <limits>
 #include <map>
 #include <nlohmann/json.hpp>
+#include <ranges>
 #include <span>
 #include <utility>
 
@@ -12,6 +13,7 @@
 #include "schema/avro/canonical_form.hpp"
 #include "schema/avro/defaults.hpp"
 #include "schema/json_document.hpp"
+#include "schema/json_spelling.hpp"
 #include "schema/limits.hpp"
 
 namespace bellwether::schema::avro {
@@ -64,18 +66,64 @@ class TypeParser {
  public:
   explicit TypeParser(TypeGraph& graph) : graph_(graph) {}
 
-  Result<const Type*> parse_text(std::string_view text, bool is_import) {
-    is_in_import_ = is_import;
-    const auto document = parse_json_document(text);
-    if (!document) return tl::unexpected(document.error());
-    return parse_type(*document, "");
+  Result<void> parse_imports(std::span<const Import> imports) {
+    for (const Import& import : imports) {
+      if (const auto type = parse_text(import.text); !type) {
+        return failure(type.error().code,
+                       "the reference " + in_quotes(import.name) + ": " + type.error().what);
+      }
+    }
+    return {};
+  }
+
+  Result<const Type*> parse_root(const Source& source) {
+    is_in_import_ = false;
+    is_lenient_ = source.is_lenient;
+    return parse_text(source.text);
   }
 
  private:
-  struct Definition {
-    const Type* type = nullptr;
-    bool is_complete = false;
-  };
+  using Definition = TypeGraph::Definition;
+
+  Result<const Type*> parse_text(std::string_view text) {
+    const auto document =
+        is_lenient_ ? parse_json_document(as_standard_json(text)) : parse_json_document(text);
+    if (!document) return tl::unexpected(document.error());
+    const std::size_t first_new = graph_.types.size();
+    auto root = parse_type(*document, "");
+    graph_.memory_bytes += estimate_memory(first_new, text);
+    return root;
+  }
+
+  // The names, docs and attributes take at most a few times their share of the text.
+  std::size_t estimate_memory(std::size_t first_type, std::string_view text) {
+    constexpr std::size_t map_node_bytes = 80;
+    constexpr std::size_t bytes_per_default_byte = 32;
+    std::size_t bytes = 3 * text.size() + bytes_per_default_byte * std::exchange(default_bytes_, 0);
+    for (const Type& type : graph_.types | std::views::drop(first_type)) {
+      bytes += sizeof(Type) + 2 * map_node_bytes + type.fields.capacity() * sizeof(Field) +
+               type.symbols.capacity() * sizeof(std::string) + type.children.capacity() * sizeof(void*) +
+               (type.positions.size() + 2 * type.aliases.size()) * map_node_bytes;
+      for (const Field& field : type.fields) bytes += field.aliases.size() * map_node_bytes;
+    }
+    return bytes;
+  }
+
+  const Definition* find_definition(const Name& name) const {
+    for (const ImportLayer* layer = &graph_; layer != nullptr; layer = layer->below.get()) {
+      const auto& definitions = static_cast<const TypeGraph*>(layer)->definitions;
+      if (const auto found = definitions.find(name); found != definitions.end()) return &found->second;
+    }
+    return nullptr;
+  }
+
+  // A lenient parse checks only the length, which is a limit.
+  bool needs_check(std::string_view name) const {
+    return !is_lenient_ || name.size() > limits::avro_name_bytes_max;
+  }
+  std::optional<std::string> problem_of(std::string_view simple_name) const {
+    return needs_check(simple_name) ? name_problem(simple_name) : std::nullopt;
+  }
 
   tl::unexpected<Error> refuse(const std::string& cause) const {
     return failure(std::errc::invalid_argument, path_.describe(cause));
@@ -125,19 +173,19 @@ class TypeParser {
       return shared;
     }
     const Name name = split_name(text, space);
-    auto found = definitions_.find(name);
-    if (found == definitions_.end()) found = definitions_.find(split_name(text, ""));
-    if (found == definitions_.end()) {
+    const Definition* found = find_definition(name);
+    if (!found) found = find_definition(split_name(text, ""));
+    if (!found) {
       return refuse("the type " + in_quotes(name.full()) +
                     " is unknown; define it before its first use, or add a reference to its schema");
     }
-    return refer_to(*found->second.type, space);
+    return refer_to(*found->type, space);
   }
 
   // The canonical form could not tell a type without a namespace from its namesake in the enclosing one.
   Result<const Type*> refer_to(const Type& type, std::string_view space) const {
     const Name namesake{type.name.simple, space};
-    if (!type.name.space.empty() || space.empty() || !definitions_.contains(namesake)) return &type;
+    if (!type.name.space.empty() || space.empty() || !find_definition(namesake)) return &type;
     return refuse(in_quotes(namesake.full()) + " hides the " + describe(type) +
                   "; give that type a namespace");
   }
@@ -162,18 +210,18 @@ class TypeParser {
   Result<const Type*> parse_definition(const Json& json, Type& type, std::string_view space) {
     if (const auto named = parse_names(json, type, space); !named) return tl::unexpected(named.error());
     if (const std::string* doc = text_of(json, "doc")) type.doc = *doc;
-    const auto [entry, is_new] = definitions_.try_emplace(type.name, Definition{.type = &type});
+    const Definition* first = find_definition(type.name);
+    if (!first) graph_.definitions[type.name].type = &type;
     const Result<void> body = type.kind == Kind::record        ? parse_fields(json, type)
                               : type.kind == Kind::enumeration ? parse_symbols(json, type)
                                                                : parse_size(json, type);
     if (!body) return tl::unexpected(body.error());
     type.logical = logical_type_of(json, type);
-    Definition& first = entry->second;
-    if (is_new) {
-      first.is_complete = true;
+    if (!first) {
+      graph_.definitions[type.name].is_complete = true;
       return &type;
     }
-    if (first.is_complete && is_same_definition(*first.type, type)) return refer_to(*first.type, space);
+    if (first->is_complete && is_same_definition(*first->type, type)) return refer_to(*first->type, space);
     return refuse(in_quotes(type.name.full()) +
                   " has two different definitions; rename one, or use only the name");
   }
@@ -183,8 +231,8 @@ class TypeParser {
     if (!text) return refuse("the " + std::string(name_of(type.kind)) + " needs \"name\" with a string");
     const std::string* own_space = text_of(json, "namespace");
     type.name = shared_name(*text, own_space ? std::string_view(*own_space) : space);
-    if (const auto problem = name_problem(type.name.simple)) return refuse(*problem);
-    if (type.name.space != space) {
+    if (const auto problem = problem_of(type.name.simple)) return refuse(*problem);
+    if (type.name.space != space && needs_check(type.name.space)) {
       if (const auto problem = namespace_problem(type.name.space)) return refuse(*problem);
     }
     if (const auto kind = kind_named(type.name.simple);
@@ -195,7 +243,7 @@ class TypeParser {
     if (!aliases) return tl::unexpected(aliases.error());
     for (const std::string& alias : *aliases) {
       Name name = shared_name(alias, type.name.space);
-      if (const auto problem = name_problem(name.simple)) return refuse("the alias " + *problem);
+      if (const auto problem = problem_of(name.simple)) return refuse("the alias " + *problem);
       type.aliases.insert(std::move(name));
     }
     return {};
@@ -249,7 +297,10 @@ class TypeParser {
     if (!type) return tl::unexpected(type.error());
     field.type = *type;
     if (const std::string* doc = text_of(json, "doc")) field.doc = *doc;
-    if (const Json* value = member_of(json, "default")) field.default_value = default_of(*value, **type);
+    if (const Json* value = member_of(json, "default")) {
+      field.default_value = default_of(*value, **type);
+      default_bytes_ += value->is_structured() ? value->dump().size() : 4;
+    }
     if (member_of(json, "order")) {
       const std::string* text = text_of(json, "order");
       const std::string order = text ? ascii::lower_case(*text) : "";
@@ -287,7 +338,7 @@ class TypeParser {
 
   // Adds the name of a field or a symbol.
   Result<void> add_position(Type& type, const std::string& name) const {
-    if (const auto problem = name_problem(name)) return refuse("in the " + describe(type) + ", " + *problem);
+    if (const auto problem = problem_of(name)) return refuse("in the " + describe(type) + ", " + *problem);
     if (type.positions.emplace(name, type.positions.size()).second) return {};
     return refuse("the " + describe(type) + " has " + in_quotes(name) + " twice; rename or remove one");
   }
@@ -304,23 +355,54 @@ class TypeParser {
   }
 
   TypeGraph& graph_;
-  std::map<Name, Definition> definitions_;
   std::map<Kind, const Type*> primitives_;
   FieldPath path_;
-  bool is_in_import_ = false;
+  // This sums up the texts of the defaults that are not counted yet.
+  std::size_t default_bytes_ = 0;
+  // The imports are parsed first.
+  bool is_in_import_ = true;
+  bool is_lenient_ = true;
 };
+
+// Puts each large import into a layer, together with the imports before it, and removes them from the list.
+Result<std::shared_ptr<const TypeGraph>> share_imports(std::span<const Import>& imports,
+                                                       SharedImports& shared) {
+  const auto is_large = [](const Import& import) { return import.text.size() >= shared_import_bytes_min; };
+  std::shared_ptr<const TypeGraph> top;
+  for (std::size_t layers = 0; layers < import_layers_max; ++layers) {
+    const auto large = std::ranges::find_if(imports, is_large);
+    if (large == imports.end()) break;
+    const std::span<const Import> files(imports.begin(), large + 1);
+    imports = imports.subspan(files.size());
+    const auto has_files = [files](const TypeGraph& layer) { return std::ranges::equal(layer.files, files); };
+    if (auto known = shared.find<TypeGraph>(top.get(), has_files)) {
+      top = std::move(known);
+      continue;
+    }
+    const auto layer = std::make_shared<TypeGraph>();
+    layer->below = top;
+    layer->files.assign(files.begin(), files.end());
+    if (const auto parsed = TypeParser(*layer).parse_imports(files); !parsed)
+      return tl::unexpected(parsed.error());
+    shared.add(layer);
+    top = layer;
+  }
+  return top;
+}
 
 }  // namespace
 
 Result<std::unique_ptr<const TypeGraph>> parse_types(const Source& source) {
   auto graph = std::make_unique<TypeGraph>();
-  TypeParser parser(*graph);
-  for (const Import& import : source.imports) {
-    if (const auto type = parser.parse_text(import.text, true); !type) {
-      return failure(type.error().code, "the reference " + in_quotes(import.name) + ": " + type.error().what);
-    }
+  std::span<const Import> imports = source.imports;
+  if (source.shared) {
+    auto below = share_imports(imports, *source.shared);
+    if (!below) return tl::unexpected(below.error());
+    graph->below = *std::move(below);
   }
-  const auto root = parser.parse_text(source.text, false);
+  TypeParser parser(*graph);
+  if (const auto parsed = parser.parse_imports(imports); !parsed) return tl::unexpected(parsed.error());
+  const auto root = parser.parse_root(source);
   if (!root) return tl::unexpected(root.error());
   graph->root = *root;
   return std::unique_ptr<const TypeGraph>(std::move(graph));

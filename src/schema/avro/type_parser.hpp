@@ -1,6 +1,6 @@
 // schema/avro/type_parser.hpp: builds the graph of types from the JSON of a schema and of its imports.
 // Source:  the Avro specification 1.12, "Schema Declaration". Where Java's parser accepts more, so does this one, except
-//          for comments and for names that are used before their definition.
+//          for names that are used before their definition. Comments and invalid names need a lenient parse.
 // Cost:    the parser never follows a name, so its depth is that of the JSON.
 #pragma once
 

@@ -19,6 +19,7 @@
 
 #include "schema/avro/logical_types.hpp"
 #include "schema/avro/names.hpp"
+#include "schema/shared_imports.hpp"
 
 namespace bellwether::schema::avro {
 
@@ -93,10 +94,17 @@ struct Type {
   std::size_t size_bytes = 0;
 };
 
-// The graph owns all that its types point to.
-struct TypeGraph {
+// The graph owns all that its types point to, together with the graphs below it.
+struct TypeGraph final : ImportLayer {
+  struct Definition {
+    const Type* type = nullptr;
+    bool is_complete = false;
+  };
+
   std::deque<Type> types;
   std::set<std::string, std::less<>> namespaces;
+  std::map<Name, Definition> definitions;
+  // A graph that has only imports has no root.
   const Type* root = nullptr;
 };
 

@@ -88,7 +88,8 @@ bool is_plain_constant(const Node* node) {
 
 class GraphBuilder {
  public:
-  explicit GraphBuilder(std::deque<Node>& nodes) : nodes_(nodes) {}
+  // `validated` is the document that is not read leniently, or null.
+  GraphBuilder(std::deque<Node>& nodes, const Value* validated) : nodes_(nodes), validated_(validated) {}
 
   Result<const Node*> run(const std::vector<Document>& documents) {
     for (const Document& document : documents) build(*document, nullptr);
@@ -116,6 +117,15 @@ class GraphBuilder {
     return &anything();
   }
 
+  // Each error costs the time to describe it, so only so many are passed over.
+  const Node* tolerate(Error error, const Value& value, const Value* document) {
+    constexpr std::size_t tolerated_max = 1000;
+    if (document == validated_ || ++tolerated_ > tolerated_max) return fail(std::move(error));
+    Node opaque{.source = &value};
+    opaque.constraints.push_back({&value, type::any, "opaque " + canonical_text(value)});
+    return keep(std::move(opaque));
+  }
+
   Node* keep(Node node) {
     std::stable_sort(node.constraints.begin(), node.constraints.end(),
                      [](const Constraint& left, const Constraint& right) { return left.key < right.key; });
@@ -127,11 +137,12 @@ class GraphBuilder {
     if (error_) return &anything();
     if (const auto known = built_.find(&schema); known != built_.end()) return known->second;
     if (schema.kind != Value::Kind::object && schema.kind != Value::Kind::boolean) {
-      return fail(invalid_at(schema, "expected a schema, which is an object, true or false, but found " +
-                                         excerpt(canonical_text(schema)))
-                      .value());
+      const auto error =
+          invalid_at(schema, "expected a schema, which is an object, true or false, but found " +
+                                 excerpt(canonical_text(schema)));
+      return built_[&schema] = tolerate(error.value(), schema, outer ? outer->document : &schema);
     }
-    const auto resource = resolver_.enter(schema, outer);
+    const auto resource = resolver_.enter(schema, outer, (outer ? outer->document : &schema) != validated_);
     if (!resource) return fail(resource.error());
     const Node* node = schema.kind == Value::Kind::object ? build_object(schema, **resource)
                        : schema.is_true()                 ? &anything()
@@ -159,7 +170,9 @@ class GraphBuilder {
 
   const Node* build_object(const Value& schema, const Resource& resource) {
     const Keywords keywords(schema, resource.draft);
-    if (const auto checked = keywords.check(); !checked) return fail(checked.error());
+    if (resource.document == validated_) {
+      if (const auto checked = keywords.check(); !checked) return fail(checked.error());
+    }
     Node node{.source = &schema};
     read_types_and_values(keywords, node);
     read_bounds(keywords, node);
@@ -292,7 +305,7 @@ class GraphBuilder {
 
   const Node* target_of(const Reference& reference) {
     const auto target = resolver_.resolve(*reference.value, *reference.resource);
-    if (!target) return fail(target.error());
+    if (!target) return tolerate(target.error(), *reference.value, reference.resource->document);
     const Node* node = build_target(*target->schema);
     if (!target->candidates) return node;
     // The real target is unknown here, so the writer must have the same reference with the same candidates.
@@ -308,6 +321,8 @@ class GraphBuilder {
   }
 
   std::deque<Node>& nodes_;
+  const Value* const validated_;
+  std::size_t tolerated_ = 0;
   Resolver resolver_;
   std::unordered_map<const Value*, const Node*> built_;
   std::deque<Reference> references_;
@@ -318,8 +333,9 @@ class GraphBuilder {
 
 }  // namespace
 
-Result<const Node*> build_graph(const std::vector<Document>& documents, std::deque<Node>& nodes) {
-  return GraphBuilder(nodes).run(documents);
+Result<const Node*> build_graph(const std::vector<Document>& documents, std::deque<Node>& nodes,
+                                bool is_lenient) {
+  return GraphBuilder(nodes, is_lenient ? nullptr : documents.front().get()).run(documents);
 }
 
 }  // namespace bellwether::schema::json

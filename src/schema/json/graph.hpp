@@ -13,6 +13,10 @@
 namespace bellwether::schema::json {
 
 // The main document comes first. The nodes are added to `nodes`, and the main document's is returned.
-Result<const Node*> build_graph(const std::vector<Document>& documents, std::deque<Node>& nodes);
+//
+// In the imports, and in the main document if `is_lenient`, a keyword with an invalid value is ignored. A subschema or a
+// reference that cannot be understood there becomes a constraint, which only an equal one satisfies (SR7).
+Result<const Node*> build_graph(const std::vector<Document>& documents, std::deque<Node>& nodes,
+                                bool is_lenient);
 
 }  // namespace bellwether::schema::json

@@ -169,7 +169,9 @@ Result<void> Keywords::check() const {
 const Value* Keywords::operator[](std::string_view name) const {
   const Value* value = schema_.find(name);
   if (!value) return nullptr;
-  const auto is_known = [&](const KeywordRule& rule) { return rule.name == name && rule.applies_to(draft_); };
+  const auto is_known = [&](const KeywordRule& rule) {
+    return rule.name == name && rule.applies_to(draft_) && rule.shape.is_valid(*value);
+  };
   return std::any_of(std::begin(keyword_table), std::end(keyword_table), is_known) ? value : nullptr;
 }
 

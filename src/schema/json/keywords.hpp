@@ -19,7 +19,7 @@ Result<Draft> draft_declared_by(const Value& uri);
 
 constexpr bool ignores_siblings_of_ref(Draft draft) { return draft <= Draft::v7; }
 
-// This is a view of a schema object that hides the members which are no keywords in its draft.
+// This is a view of a schema object that hides the members which are no keywords in its draft, or have an invalid value.
 class Keywords {
  public:
   Keywords(const Value& schema, Draft draft) : schema_(schema), draft_(draft) {}

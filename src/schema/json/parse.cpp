@@ -11,21 +11,31 @@
 #include "schema/json/comparison.hpp"
 #include "schema/json/graph.hpp"
 #include "schema/json/text.hpp"
+#include "schema/json_spelling.hpp"
 
 namespace bellwether::schema::json {
 namespace {
 
+std::size_t memory_of(const Value& value) {
+  constexpr std::size_t allocation_bytes = 16;
+  std::size_t bytes =
+      value.name.size() + value.text.size() + allocation_bytes + value.children.capacity() * sizeof(Value);
+  for (const Value& child : value.children) bytes += memory_of(child);
+  return bytes;
+}
+
 class JsonSchema final : public Schema {
  public:
   Result<void> load(const Source& source) {
-    if (auto added = add_document(source.text, ""); !added) return added;
+    const std::string own_text = source.is_lenient ? as_standard_json(source.text) : source.text;
+    if (auto added = add_document(own_text, ""); !added) return added;
     for (const Import& import : source.imports) {
-      if (auto added = add_document(import.text, import.name); !added) return added;
+      if (auto added = add_document(as_standard_json(import.text), import.name); !added) return added;
     }
-    const auto root = build_graph(documents_, nodes_);
+    const auto root = build_graph(documents_, nodes_, source.is_lenient);
     if (!root) return tl::unexpected(root.error());
     root_ = *root;
-    text_ = minified(source.text);
+    text_ = minified(own_text);
     canonical_form_ = canonical_text(*documents_.front());
     return {};
   }
@@ -33,6 +43,20 @@ class JsonSchema final : public Schema {
   Format format() const override { return Format::json; }
   const std::string& canonical_form() const override { return canonical_form_; }
   const std::string& text() const override { return text_; }
+  Outline outline() const override {
+    const Digest spelling = digest_of_key_order(text_, {});
+    return {.content = digest_of(canonical_form_),
+            .spelling = spelling,
+            .is_normalized = spelling == digest_of_key_order(canonical_form_, {})};
+  }
+  // The nodes' lists point to the values, and take at most as much again.
+  std::size_t memory_bytes() const override {
+    constexpr std::size_t overhead_bytes = 2048;
+    std::size_t bytes =
+        overhead_bytes + text_.capacity() + canonical_form_.capacity() + nodes_.size() * sizeof(Node);
+    for (const Document& document : documents_) bytes += 2 * memory_of(*document);
+    return bytes;
+  }
   Decoded decode(std::string_view payload) const override { return decode_message(payload); }
 
   Result<std::vector<std::string>> incompatibilities_with(const Schema& writer) const override {

@@ -57,12 +57,12 @@ typename Map::mapped_type pointer_at(const Map& map, const typename Map::key_typ
 
 }  // namespace
 
-Result<const Resource*> Resolver::enter(const Value& schema, const Resource* outer) {
+Result<const Resource*> Resolver::enter(const Value& schema, const Resource* outer, bool is_lenient) {
   Draft draft = outer ? outer->draft : Draft::undeclared;
   if (const Value* uri = if_string(schema.find("$schema")); uri && (!outer || schema.find("$id"))) {
     const auto declared = draft_declared_by(*uri);
-    if (!declared) return tl::unexpected(declared.error());
-    draft = *declared;
+    if (!declared && !is_lenient) return tl::unexpected(declared.error());
+    draft = declared.value_or(Draft::undeclared);
   }
   const Value* id = identifier_of(schema, draft, outer == nullptr);
   const UriReference uri = id ? split_fragment(id->text) : UriReference();

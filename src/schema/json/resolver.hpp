@@ -34,8 +34,8 @@ struct Target {
 class Resolver {
  public:
   // Records the URI and the anchors of a schema, and returns the resource that it belongs to. `outer` is null
-  // for a document. The main document comes first.
-  Result<const Resource*> enter(const Value& schema, const Resource* outer);
+  // for a document. The main document comes first. A lenient call takes a draft before 4 for an undeclared one.
+  Result<const Resource*> enter(const Value& schema, const Resource* outer, bool is_lenient);
 
   // The value belongs to a document that has been entered.
   const Resource& resource_around(const Value& value) const;

@@ -15,7 +15,8 @@ namespace {
 
 class CanonicalWriter {
  public:
-  explicit CanonicalWriter(const ResolvedFile& file) : file_(file) {}
+  CanonicalWriter(const ResolvedFile& file, bool moves_entries)
+      : file_(file), moves_entries_(moves_entries) {}
 
   std::string write() {
     const pb::FileDescriptorProto& file = file_.proto();
@@ -49,7 +50,11 @@ class CanonicalWriter {
     write_ranges("extensions ", message.extension_range(), 1);
     write_ranges("reserved ", message.reserved_range(), 1);
     write_reserved_names(message.reserved_name());
-    for (const auto& nested : message.nested_type()) write_message(nested);
+    for (const bool is_moved : {false, true}) {
+      for (const auto& nested : message.nested_type()) {
+        if ((moves_entries_ && nested.options().map_entry()) == is_moved) write_message(nested);
+      }
+    }
     for (const auto& type : message.enum_type()) write_enum(type);
     write_fields(message.extension(), nullptr);
     line("end");
@@ -119,11 +124,13 @@ class CanonicalWriter {
   }
 
   const ResolvedFile& file_;
+  const bool moves_entries_;
   std::string text_;
 };
 
 }  // namespace
 
-std::string canonical_form_of(const ResolvedFile& file) { return CanonicalWriter(file).write(); }
+std::string canonical_form_of(const ResolvedFile& file) { return CanonicalWriter(file, false).write(); }
+std::string normalized_form_of(const ResolvedFile& file) { return CanonicalWriter(file, true).write(); }
 
 }  // namespace bellwether::schema::protobuf

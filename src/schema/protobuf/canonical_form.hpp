@@ -15,5 +15,7 @@
 namespace bellwether::schema::protobuf {
 
 std::string canonical_form_of(const ResolvedFile& file);
+// Returns the form that the file would have with the entry types of its maps after the other nested messages.
+std::string normalized_form_of(const ResolvedFile& file);
 
 }  // namespace bellwether::schema::protobuf

@@ -46,7 +46,7 @@ FieldClass class_of(const pb::FieldDescriptor& field) {
     case Field::TYPE_BYTES:
       return FieldClass::bytes;
     case Field::TYPE_MESSAGE:
-      return field.is_map() ? FieldClass::map : FieldClass::message;
+      return is_map(field) ? FieldClass::map : FieldClass::message;
     case Field::TYPE_GROUP:
       return FieldClass::group;
     default:
@@ -61,11 +61,11 @@ std::string_view name_less_package(const pb::Descriptor& type) {
 
 bool have_same_class(const pb::FieldDescriptor& reader, const pb::FieldDescriptor& writer) {
   if (class_of(reader) != class_of(writer)) return false;
-  if (reader.is_map()) {
+  if (is_map(reader)) {
     const pb::Descriptor& read = *reader.message_type();
     const pb::Descriptor& written = *writer.message_type();
-    return have_same_class(*read.map_key(), *written.map_key()) &&
-           have_same_class(*read.map_value(), *written.map_value());
+    return have_same_class(*read.field(0), *written.field(0)) &&
+           have_same_class(*read.field(1), *written.field(1));
   }
   return !reader.message_type() ||
          name_less_package(*reader.message_type()) == name_less_package(*writer.message_type());
@@ -73,8 +73,8 @@ bool have_same_class(const pb::FieldDescriptor& reader, const pb::FieldDescripto
 
 std::string described_type(const pb::FieldDescriptor& field) {
   const pb::Descriptor* message = field.message_type();
-  if (field.is_map()) {
-    return "map<" + described_type(*message->map_key()) + ", " + described_type(*message->map_value()) + ">";
+  if (is_map(field)) {
+    return "map<" + described_type(*message->field(0)) + ", " + described_type(*message->field(1)) + ">";
   }
   if (field.enum_type()) return "enum " + full_name_of(*field.enum_type());
   return std::string(field.type_name()) + (message ? " " + full_name_of(*message) : "");
@@ -114,7 +114,7 @@ class FileComparison {
   using MessagePair = std::pair<const pb::Descriptor*, const pb::Descriptor*>;
 
   void match_declaration(const pb::FileDescriptor& reader_file, const pb::Descriptor& writer) {
-    if (writer.options().map_entry()) return;
+    if (is_map_entry(writer)) return;
     const pb::Descriptor* reader = reader_file.pool()->FindMessageTypeByName(
         qualified(std::string(reader_file.package()), std::string(name_less_package(writer))));
     if (!reader || reader->file() != &reader_file) {
@@ -164,7 +164,7 @@ class FileComparison {
              described_label(reader) + " in the reader; keep the label, or use a new field number");
     }
     const auto content_of = [](const pb::FieldDescriptor& field) {
-      return field.is_map() ? field.message_type()->map_value()->message_type() : field.message_type();
+      return is_map(field) ? field.message_type()->field(1)->message_type() : field.message_type();
     };
     if (content_of(reader)) enqueue(*content_of(reader), *content_of(writer));
   }
@@ -199,8 +199,8 @@ class FileComparison {
     if (seen_.emplace(&reader, &writer).second) waiting_.emplace_back(&reader, &writer);
   }
   bool has_enough() const { return found_.size() >= limits::incompatibilities_max; }
-  void report(std::string incompatibility) {
-    if (!has_enough()) found_.push_back(std::move(incompatibility));
+  void report(const std::string& incompatibility) {
+    if (!has_enough()) found_.push_back(undisguised(incompatibility));
   }
 
   WalkBudget budget_;

@@ -5,34 +5,15 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <utility>
 #include <variant>
+#include <vector>
 
 #include "schema/decoded_json.hpp"
 #include "schema/protobuf/message_reader.hpp"
 
 namespace bellwether::schema::protobuf {
 namespace {
-
-// Reads the count and the positions, and returns the message that they name.
-Result<const pb::Descriptor*> read_message_type(const pb::FileDescriptor& file, WireReader& reader) {
-  const auto count = reader.next_number(WireType::varint);
-  if (!count) return invalid("the value lacks the position of its message");
-  const std::int64_t depth = from_zigzag(*count);
-  if (depth < 0) return invalid("the position of the message has a negative length");
-  const pb::Descriptor* type = nullptr;
-  for (std::int64_t level = 0; level < std::max<std::int64_t>(depth, 1); ++level) {
-    const auto bits = depth == 0 ? std::optional<std::uint64_t>(0) : reader.next_number(WireType::varint);
-    if (!bits) return invalid("the value ends within the position of its message");
-    const std::int64_t position = from_zigzag(*bits);
-    if (position < 0 || position >= (type ? type->nested_type_count() : file.message_type_count())) {
-      return invalid((type ? full_name_of(*type) : "the schema") + " has no message at position " +
-                     std::to_string(position));
-    }
-    type =
-        type ? type->nested_type(static_cast<int>(position)) : file.message_type(static_cast<int>(position));
-  }
-  return type;
-}
 
 // Returns the last value of a singular scalar field, or its zero. A schema may declare a well-known name with
 // other fields, so this returns nullopt if the type has no such field.
@@ -65,20 +46,24 @@ std::string map_key_text(const Scalar& key) {
 // Each function that returns a bool returns false when decoding has to stop.
 class ValueDecoder {
  public:
-  Decoded decode(const pb::FileDescriptor& file, std::string_view payload) {
-    WireReader reader(payload, budget_);
-    const auto type = read_message_type(file, reader);
-    if (!type) return json_.finish(type.error().what);
-    const FieldValue whole{.bytes = reader.rest()};
-    write_message(**type, {&whole, 1});
+  ValueDecoder(const pb::DescriptorPool& pool, WalkBudget& budget) : pool_(pool), budget_(budget) {}
+
+  Decoded decode(const pb::Descriptor& type, std::string_view bytes) {
+    const FieldValue whole{.bytes = bytes};
+    write_message(type, {&whole, 1});
+    is_misfit_ |= error_.has_value();
     if (const auto excess = budget_.excess()) error_ = "the value " + *excess;
     return json_.finish(error_);
   }
 
+  // Returns true if the value is malformed as this type, or has fields that the type lacks.
+  bool is_misfit() const { return is_misfit_; }
+
  private:
   bool write_message(const pb::Descriptor& type, FieldValues parts) {
     const WalkBudget::Level level(budget_);
-    const MessageFields fields = read_message(type, parts, budget_);
+    const MessageFields fields = read_message(type, pool_, parts, budget_);
+    is_misfit_ |= fields.has_unknown;
     // Passing over an unset field costs far less than a step.
     if (!budget_.spend(static_cast<std::size_t>(type.field_count()) / 4)) return false;
     if (!fields.error && write_well_known(type, fields)) return may_go_on();
@@ -88,7 +73,7 @@ class ValueDecoder {
       const FieldValues values = fields.of(field.number());
       // After an error, the missing fields may well have been set.
       if (values.empty() && (field.has_presence() || fields.error)) continue;
-      json_.key(field.name());
+      is_disguised(field.name()) ? json_.key(name_of(field)) : json_.key(field.name());
       if (!write_field(field, values)) return false;
     }
     if (type.extension_range_count() > 0 && !write_extensions(fields)) return false;
@@ -125,7 +110,7 @@ class ValueDecoder {
   }
 
   bool write_field(const pb::FieldDescriptor& field, FieldValues values) {
-    if (field.is_map()) return write_map(field, values);
+    if (is_map(field)) return write_map(field, values);
     if (!field.is_repeated()) return write_value(field, values);
     json_.open_array();
     for (const FieldValue& value : values) {
@@ -162,7 +147,7 @@ class ValueDecoder {
   void write_scalar(const pb::FieldDescriptor& field, std::int64_t value) {
     const pb::EnumDescriptor* type = field.enum_type();
     const pb::EnumValueDescriptor* named = type ? type->FindValueByNumber(static_cast<int>(value)) : nullptr;
-    named ? json_.string(named->name()) : json_.integer(value);
+    named ? json_.string(name_of(*named)) : json_.integer(value);
   }
   void write_scalar(const pb::FieldDescriptor& field, std::string_view value) {
     field.type() == pb::FieldDescriptor::TYPE_STRING ? json_.string(value) : json_.bytes(value);
@@ -174,15 +159,42 @@ class ValueDecoder {
     return false;
   }
 
-  WalkBudget budget_;
+  const pb::DescriptorPool& pool_;
+  WalkBudget& budget_;
+  bool is_misfit_ = false;
   DecodedJson json_;
   std::optional<std::string> error_;
 };
 
+Decoded refuse_ambiguous(const pb::Descriptor& one, const pb::Descriptor& other) {
+  return {.json = {},
+          .error = "the value may be " + full_name_of(other) + " or " + full_name_of(one) +
+                   ", because clients disagree on whether maps count for a message's position; declare "
+                   "nested messages "
+                   "before maps, or send top-level messages"};
+}
+
 }  // namespace
 
-Decoded decode_value(const pb::FileDescriptor& file, std::string_view payload) {
-  return ValueDecoder().decode(file, payload);
+Decoded decode_value(const pb::FileDescriptor& file, const UncertainEntries& uncertain,
+                     std::string_view payload) {
+  WalkBudget budget;
+  WireReader reader(payload, budget);
+  const auto types = read_message_types(file, uncertain, reader);
+  if (!types) return {.json = {}, .error = types.error().what};
+  if (types->size() == 1) return ValueDecoder(*file.pool(), budget).decode(*types->front(), reader.rest());
+
+  const pb::Descriptor* fitting = nullptr;
+  Decoded result = refuse_ambiguous(*types->at(0), *types->at(1));
+  for (const pb::Descriptor* type : *types) {
+    ValueDecoder decoder(*file.pool(), budget);
+    Decoded decoded = decoder.decode(*type, reader.rest());
+    if (decoder.is_misfit()) continue;
+    if (fitting) return refuse_ambiguous(*fitting, *type);
+    fitting = type;
+    result = std::move(decoded);
+  }
+  return result;
 }
 
 }  // namespace bellwether::schema::protobuf

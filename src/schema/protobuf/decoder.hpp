@@ -11,11 +11,14 @@
 #include <string_view>
 
 #include "schema/protobuf/library.hpp"
+#include "schema/protobuf/positions.hpp"
 #include "schema/schema.hpp"
 
 namespace bellwether::schema::protobuf {
 
-// The payload begins with the position of its message in the file.
-Decoded decode_value(const pb::FileDescriptor& file, std::string_view payload);
+// The payload begins with the position of its message in the file. If clients name different messages in this way, the value is
+// decoded only if exactly one of them reads it without unknown fields (SR10).
+Decoded decode_value(const pb::FileDescriptor& file, const UncertainEntries& uncertain,
+                     std::string_view payload);
 
 }  // namespace bellwether::schema::protobuf

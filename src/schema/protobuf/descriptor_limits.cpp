@@ -62,15 +62,7 @@ class DescriptorCheck {
     ++totals_.declarations;
     if (Excess excess = check_name(element, scope)) return excess;
     if (Excess excess = check_content(element, scope)) return excess;
-    const char* whole = "the schema and its references have ";
-    if (totals_.messages > limits::protobuf_messages_max) {
-      return whole + more_than(limits::protobuf_messages_max, "messages");
-    }
-    if (totals_.declarations > declarations_max) return whole + more_than(declarations_max, "declarations");
-    if (totals_.name_bytes > all_names_bytes_max) {
-      return whole + more_than(all_names_bytes_max, "bytes of full names");
-    }
-    return std::nullopt;
+    return totals_.excess();
   }
 
  private:
@@ -140,6 +132,18 @@ class DescriptorCheck {
 };
 
 }  // namespace
+
+std::optional<std::string> SchemaTotals::excess() const {
+  const char* whole = "the schema and its references have ";
+  if (messages > limits::protobuf_messages_max) {
+    return whole + more_than(limits::protobuf_messages_max, "messages");
+  }
+  if (declarations > declarations_max) return whole + more_than(declarations_max, "declarations");
+  if (name_bytes > all_names_bytes_max) {
+    return whole + more_than(all_names_bytes_max, "bytes of full names");
+  }
+  return std::nullopt;
+}
 
 Result<void> check_descriptor_limits(pb::FileDescriptorProto& file, SchemaTotals& totals) {
   DescriptorCheck checker(totals);

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <string>
+#include <type_traits>
 
 #include "schema/protobuf/library.hpp"
 
@@ -62,6 +63,27 @@ class ElementWalk {
 template <typename Visit>
 bool for_each_element(pb::FileDescriptorProto& file, Visit visit) {
   return ElementWalk<Visit>(visit).walk(file);
+}
+
+// Replaces each name that the file declares or refers to.
+void rewrite_names(pb::FileDescriptorProto& file, const auto& rewritten) {
+  for_each_element(file, [&rewritten]<typename Element>(Element& element, const std::string&) {
+    if constexpr (std::is_same_v<Element, pb::FieldDescriptorProto>) {
+      if (element.has_type_name() && element.has_default_value())
+        element.set_default_value(rewritten(element.default_value()));
+      if (element.has_type_name()) element.set_type_name(rewritten(element.type_name()));
+      if (element.has_extendee()) element.set_extendee(rewritten(element.extendee()));
+    } else if constexpr (std::is_same_v<Element, pb::MethodDescriptorProto>) {
+      element.set_input_type(rewritten(element.input_type()));
+      element.set_output_type(rewritten(element.output_type()));
+    }
+    if constexpr (std::is_same_v<Element, pb::FileDescriptorProto>) {
+      if (element.has_package()) element.set_package(rewritten(element.package()));
+    } else if constexpr (requires { element.name(); }) {
+      element.set_name(rewritten(element.name()));
+    }
+    return true;
+  });
 }
 
 }  // namespace bellwether::schema::protobuf

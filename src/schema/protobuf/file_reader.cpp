@@ -3,7 +3,6 @@
 #include <google/protobuf/compiler/parser.h>
 #include <google/protobuf/io/zero_copy_stream_impl_lite.h>
 
-#include <algorithm>
 #include <exception>
 #include <string>
 
@@ -67,13 +66,26 @@ Result<void> refuse_uninterpreted_options(pb::FileDescriptorProto& file) {
   return result;
 }
 
-bool move_nested_entries(pb::DescriptorProto& message) {
-  auto& nested = *message.mutable_nested_type();
-  const auto is_spelled_out = [](const pb::DescriptorProto* type) { return !type->options().map_entry(); };
-  bool has_moved = !std::is_partitioned(nested.pointer_begin(), nested.pointer_end(), is_spelled_out);
-  if (has_moved) std::stable_partition(nested.pointer_begin(), nested.pointer_end(), is_spelled_out);
-  for (pb::DescriptorProto& type : nested) has_moved |= move_nested_entries(type);
-  return has_moved;
+// The parser's check of this option is the only reason for its stand-in.
+void reveal_allow_alias(pb::FileDescriptorProto& file) {
+  for_each_element(file, [](auto& element, const std::string&) {
+    if (!element.has_options()) return true;
+    for (pb::UninterpretedOption& option : *element.mutable_options()->mutable_uninterpreted_option()) {
+      pb::UninterpretedOption::NamePart& part = *option.mutable_name(0);
+      if (!part.is_extension()) part.set_name_part(undisguised(part.name_part()));
+    }
+    return true;
+  });
+}
+
+// A text that the library accepts is parsed as it is.
+Result<void> parse_any_text(std::string_view text, pb::FileDescriptorProto& file) {
+  const Result<void> plain = parse_text(text, file);
+  if (plain) return plain;
+  const std::string disguised = disguised_text(text);
+  if (disguised == text) return plain;
+  file = {};
+  return parse_text(disguised, file).map([&file] { reveal_allow_alias(file); });
 }
 
 }  // namespace
@@ -84,21 +96,22 @@ Result<UnbuiltFile> read_file(std::string_view source, SchemaTotals& totals) {
   if (trimmed.empty()) return invalid("the schema is empty");
   // Every statement has a character that base64 lacks.
   const auto bytes = from_base64(trimmed);
+  if (is_disguised(bytes ? *bytes : source))
+    return invalid("the word " + std::string(disguise_mark) + " is reserved; choose another name");
   UnbuiltFile file;
   file.is_text = !bytes;
-  Result<void> result = bytes ? parse_descriptor(*bytes, file.proto) : parse_text(source, file.proto);
+  Result<void> result = bytes ? parse_descriptor(*bytes, file.proto) : parse_any_text(source, file.proto);
   delete file.proto.release_source_code_info();
   if (result) result = check_descriptor_limits(file.proto, totals);
   if (result && !file.is_text) result = refuse_uninterpreted_options(file.proto);
   if (!result) return tl::unexpected(result.error());
-  if (file.is_text) move_map_entries(file.proto);
+  if (file.is_text) {
+    file.uncertain = move_map_entries(file.proto);
+  } else {
+    rewrite_names(file.proto,
+                  [](const std::string& name) { return name.contains('-') ? disguised_text(name) : name; });
+  }
   return file;
-}
-
-bool move_map_entries(pb::FileDescriptorProto& file) {
-  bool has_moved = false;
-  for (pb::DescriptorProto& message : *file.mutable_message_type()) has_moved |= move_nested_entries(message);
-  return has_moved;
 }
 
 }  // namespace bellwether::schema::protobuf

@@ -9,10 +9,13 @@ namespace {
 
 int number_of(const FieldValue& value) { return value.field->number(); }
 
-void add_value(std::vector<FieldValue>& values, const FieldValue& value) {
+void add_value(MessageFields& fields, const FieldValue& value) {
   const pb::EnumDescriptor* type = value.field->enum_type();
-  if (type && is_closed(*type) && !type->FindValueByNumber(static_cast<std::int32_t>(value.bits))) return;
-  values.push_back(value);
+  if (type && is_closed(*type) && !type->FindValueByNumber(static_cast<std::int32_t>(value.bits))) {
+    fields.has_unknown = true;
+  } else {
+    fields.values.push_back(value);
+  }
 }
 
 // A record of another wire type than its field's counts as an unknown field.
@@ -20,11 +23,13 @@ void add_record(MessageFields& fields, const pb::FieldDescriptor& field, const W
                 WalkBudget& budget) {
   const WireType type = wire_type_of(field);
   if (record.type == type) {
-    add_value(fields.values, {&field, record.bits, record.bytes});
+    add_value(fields, {&field, record.bits, record.bytes});
   } else if (record.type == WireType::delimited && field.is_packable()) {
     WireReader packed(record.bytes, budget);
-    while (const auto bits = packed.next_number(type)) add_value(fields.values, {&field, *bits});
+    while (const auto bits = packed.next_number(type)) add_value(fields, {&field, *bits});
     fields.error = packed.error();
+  } else {
+    fields.has_unknown = true;
   }
 }
 
@@ -64,8 +69,9 @@ MessageFields read_message(const FieldFinder& find, FieldValues parts, WalkBudge
   for (const FieldValue& part : parts) {
     WireReader reader(part.bytes, budget);
     while (const auto record = reader.next_record()) {
-      if (const pb::FieldDescriptor* field = find(record->number))
-        add_record(fields, *field, *record, budget);
+      const pb::FieldDescriptor* field = find(record->number);
+      if (field) add_record(fields, *field, *record, budget);
+      fields.has_unknown |= field == nullptr;
       if (fields.error) break;
     }
     if (reader.error()) fields.error = reader.error();
@@ -79,10 +85,11 @@ MessageFields read_message(const FieldFinder& find, FieldValues parts, WalkBudge
   return fields;
 }
 
-MessageFields read_message(const pb::Descriptor& type, FieldValues parts, WalkBudget& budget) {
-  const FieldFinder find = [&type](int number) {
+MessageFields read_message(const pb::Descriptor& type, const pb::DescriptorPool& pool, FieldValues parts,
+                           WalkBudget& budget) {
+  const FieldFinder find = [&type, &pool](int number) {
     const pb::FieldDescriptor* field = type.FindFieldByNumber(number);
-    return field ? field : type.file()->pool()->FindExtensionByNumber(&type, number);
+    return field ? field : pool.FindExtensionByNumber(&type, number);
   };
   return read_message(find, parts, budget);
 }
@@ -91,14 +98,14 @@ MapEntries read_map(FieldValues parts, WalkBudget& budget) {
   MapEntries map;
   for (const FieldValue& part : parts) {
     const pb::Descriptor& type = *part.field->message_type();
-    MessageFields entry = read_message(type, {&part, 1}, budget);
+    MessageFields entry = read_message(type, *type.file()->pool(), {&part, 1}, budget);
     map.error = std::move(entry.error);
     if (map.error || !budget.spend()) break;
     const FieldValues keys = entry.of(1);
     const FieldValues values = entry.of(2);
-    auto& kept = map.entries[scalar_of(keys.empty() ? FieldValue{type.map_key()} : keys.back())];
+    auto& kept = map.entries[scalar_of(keys.empty() ? FieldValue{type.field(0)} : keys.back())];
     kept.assign(values.begin(), values.end());
-    if (kept.empty()) kept.push_back({type.map_value()});
+    if (kept.empty()) kept.push_back({type.field(1)});
   }
   return map;
 }

@@ -38,6 +38,8 @@ struct MessageFields {
   // The values are sorted by field number, and packed ones are separate. They lack unknown fields, the
   // undeclared numbers of closed enums, and the replaced members of a oneof.
   std::vector<FieldValue> values;
+  // This is true if the message has a field or a number of the first two kinds.
+  bool has_unknown = false;
   // After an error, `values` has those that came before it.
   std::optional<std::string> error;
 
@@ -55,9 +57,11 @@ struct MapEntries {
 // Returns null for an unknown number.
 using FieldFinder = std::function<const pb::FieldDescriptor*(int number)>;
 
-// These three merge the `bytes` of all parts. They stop without an error when the budget is exhausted.
+// These three merge the `bytes` of all parts. They stop without an error when the budget is exhausted. The pool
+// has the extensions of the type.
 MessageFields read_message(const FieldFinder& find, FieldValues parts, WalkBudget& budget);
-MessageFields read_message(const pb::Descriptor& type, FieldValues parts, WalkBudget& budget);
+MessageFields read_message(const pb::Descriptor& type, const pb::DescriptorPool& pool, FieldValues parts,
+                           WalkBudget& budget);
 MapEntries read_map(FieldValues parts, WalkBudget& budget);
 
 Scalar scalar_of(const FieldValue& value);

@@ -56,9 +56,9 @@ std::optional<std::uint64_t> bool_bits(const Literal& literal) {
 }
 
 std::optional<std::uint64_t> enum_bits(const pb::EnumDescriptor& type, const Literal& literal) {
-  if (const auto* value = type.FindValueByName(literal.identifier_value())) {
-    return static_cast<std::uint64_t>(std::int64_t{value->number()});
-  }
+  const auto* value = type.FindValueByName(literal.identifier_value());
+  if (!value) value = type.FindValueByName(disguised_member(type.name(), literal.identifier_value()));
+  if (value) return static_cast<std::uint64_t>(std::int64_t{value->number()});
   const auto bits = integer_bits<std::int32_t>(literal);
   return bits && (!is_closed(type) || type.FindValueByNumber(static_cast<int>(*bits))) ? bits : std::nullopt;
 }
@@ -102,8 +102,7 @@ void append_literal(std::string& wire, const pb::FieldDescriptor& field, const L
   }
   std::optional<std::uint64_t> bits = bits_of(field, literal);
   if (!bits) {
-    refuse_option("the value of " + std::string(field.name()) + " is not a valid " +
-                  std::string(field.type_name()));
+    refuse_option("the value of " + name_of(field) + " is not a valid " + std::string(field.type_name()));
   }
   if (field.type() == Field::TYPE_SINT32 || field.type() == Field::TYPE_SINT64) {
     bits = to_zigzag(static_cast<std::int64_t>(*bits));
@@ -120,6 +119,7 @@ struct OptionScope {
                                        bool is_extension) const {
     const auto* field =
         is_extension ? types.find_extension(member, name, budget) : type.FindFieldByName(member);
+    if (!field && !is_extension) field = type.FindFieldByName(disguised_member(type.name(), member));
     if (!field && !is_extension) {
       // A group goes by the name of its type.
       field = type.FindFieldByName(ascii::lower_case(member));
@@ -253,7 +253,7 @@ OptionPath path_of(const Literal& statement, const OptionScope& scope) {
   for (int at = 1; at < statement.name_size(); ++at) {
     const pb::FieldDescriptor& parent = *path.back();
     if (!parent.message_type() || parent.is_repeated()) {
-      refuse_option(std::string(parent.name()) + " is not a singular message");
+      refuse_option(name_of(parent) + " is not a singular message");
     }
     const Literal::NamePart& part = statement.name(at);
     path.push_back(&scope.member_of(*parent.message_type(), part.name_part(), part.is_extension()));
@@ -287,22 +287,42 @@ std::string written_name(const Literal& statement) {
   }));
 }
 
+// Newer releases of descriptor.proto use these options of editions. A descriptor loses them, and so does a text.
+bool is_option_of_editions(const Literal& statement) {
+  const std::string& name = statement.name(0).name_part();
+  return !statement.name(0).is_extension() &&
+         (name == "features" || name == "edition_defaults" || name == "feature_support");
+}
+
+// Confluent's registry prints a value in braces with its own punctuation.
+Digest digest_of_statement(Literal statement) {
+  if (statement.has_aggregate_value())
+    std::erase_if(*statement.mutable_aggregate_value(),
+                  [](char c) { return std::string_view(" ,;:").contains(c); });
+  return digest_of(statement.SerializePartialAsString());
+}
+
 }  // namespace
 
-Result<void> encode_options(RawOptions& options, const OptionTypes& types, const std::string& scope,
-                            WalkBudget& budget) {
+Result<Digest> encode_options(RawOptions& options, const OptionTypes& types, const std::string& scope,
+                              bool is_lenient, WalkBudget& budget) {
+  constexpr std::size_t steps_per_exception = 50;
   const OptionScope option_scope{types, scope, budget};
   std::set<OptionPath> assigned;
+  Digest skipped = 0;
   for (const Literal& statement : options.statements) {
+    if (is_option_of_editions(statement)) continue;
     try {
       const OptionPath path = path_of(statement, option_scope);
       if (!path.back()->is_repeated() && !assigned.insert(path).second) refuse_option("it is set twice");
       options.wire += encode_statement(statement, path, option_scope);
     } catch (const SyntaxError& error) {
-      return invalid("option " + written_name(statement) + ": " + error.cause);
+      if (!is_lenient || !budget.spend(steps_per_exception))
+        return invalid("option " + written_name(statement) + ": " + error.cause);
+      if (statement.name(0).is_extension()) skipped += digest_of_statement(statement);
     }
   }
-  return {};
+  return skipped;
 }
 
 }  // namespace bellwether::schema::protobuf

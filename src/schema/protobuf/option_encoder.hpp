@@ -7,6 +7,7 @@
 #include <string>
 
 #include "base/result.hpp"
+#include "schema/outline.hpp"
 #include "schema/protobuf/option_types.hpp"
 #include "schema/protobuf/raw_options.hpp"
 #include "schema/walk_budget.hpp"
@@ -14,8 +15,8 @@
 namespace bellwether::schema::protobuf {
 
 // Appends the statements of one element to its `wire`. If the budget is exhausted, an error's cause is
-// meaningless.
-Result<void> encode_options(RawOptions& options, const OptionTypes& types, const std::string& scope,
-                            WalkBudget& budget);
+// meaningless. A lenient call skips the statements that it cannot encode, and returns a digest of the custom ones among them.
+Result<Digest> encode_options(RawOptions& options, const OptionTypes& types, const std::string& scope,
+                              bool is_lenient, WalkBudget& budget);
 
 }  // namespace bellwether::schema::protobuf

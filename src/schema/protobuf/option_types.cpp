@@ -98,20 +98,20 @@ constexpr std::string_view standard_options = R"(
     optional IdempotencyLevel idempotency_level = 34;
   })";
 
-const pb::DescriptorPool* build_standard_pool() {
+const BuiltFile* build_standard_options() {
   SchemaTotals totals;
   auto file = read_file(standard_options, totals);
   BELLWETHER_ASSERT(file.has_value());
   detach_options(file->proto);
   auto built = build_with_imports(file->proto, {}, totals);
   BELLWETHER_ASSERT(built.has_value());
-  return built->pool.release();
+  return new BuiltFile(*std::move(built));
 }
 
 // The pool is never destroyed, because a worker may still use it while the process exits.
 const pb::DescriptorPool& standard_pool() {
-  static const pb::DescriptorPool* const pool = build_standard_pool();
-  return *pool;
+  static const BuiltFile* const built = build_standard_options();
+  return *built->layer->pool;
 }
 
 const pb::FieldDescriptor* find_outwards(const pb::DescriptorPool& pool, const std::string& name,

@@ -16,6 +16,7 @@ class OptionTypes {
   // `kind` is the library's type for the options of one kind of element, such as FieldOptions.
   OptionTypes(const pb::DescriptorPool& pool, const pb::Descriptor& kind);
 
+  const pb::DescriptorPool& pool() const { return pool_; }
   const pb::FieldDescriptor* find_by_number(int number) const;
   const pb::FieldDescriptor* find_standard(const std::string& name) const;
   // Searches from the scope outwards. The result may extend any message. Each attempt costs a step.

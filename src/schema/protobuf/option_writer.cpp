@@ -23,7 +23,7 @@ struct ScalarLiteral {
   std::string operator()(std::int64_t value) const {
     const pb::EnumDescriptor* type = field.enum_type();
     const pb::EnumValueDescriptor* named = type ? type->FindValueByNumber(static_cast<int>(value)) : nullptr;
-    return named ? std::string(named->name()) : std::to_string(value);
+    return named ? name_of(*named) : std::to_string(value);
   }
   std::string operator()(std::floating_point auto value) const {
     // The parser of version 3.21 refuses a minus before a word in an option.
@@ -40,13 +40,12 @@ bool is_implicit_zero(const FieldValue& value) {
 
 std::string member_name(const pb::FieldDescriptor& field) {
   if (field.is_extension()) return "[" + full_name_of(field) + "]";
-  return std::string(field.type() == pb::FieldDescriptor::TYPE_GROUP ? field.message_type()->name()
-                                                                     : field.name());
+  return field.type() == pb::FieldDescriptor::TYPE_GROUP ? name_of(*field.message_type()) : name_of(field);
 }
 
 class OptionWriter {
  public:
-  explicit OptionWriter(WalkBudget& budget) : budget_(budget) {}
+  OptionWriter(const pb::DescriptorPool& pool, WalkBudget& budget) : pool_(pool), budget_(budget) {}
 
   Result<std::vector<std::string>> write(std::string_view wire, const OptionTypes& types) {
     const FieldValue whole{.bytes = wire};
@@ -69,11 +68,11 @@ class OptionWriter {
   void add_field(std::vector<std::string>& items, const std::string& prefix, FieldValues values) {
     const pb::FieldDescriptor& field = *values.front().field;
     if (has_source_retention(field.options()) || is_implicit_zero(values.back())) return;
-    if (field.is_map()) {
+    if (is_map(field)) {
       const MapEntries map = read_map(values, budget_);
       note(map.error);
       for (const auto& [key, entry] : map.entries) {
-        const std::string key_text = std::visit(ScalarLiteral{*field.message_type()->map_key()}, key);
+        const std::string key_text = std::visit(ScalarLiteral{*field.message_type()->field(0)}, key);
         if (!add(items, prefix + "{ key: " + key_text + ", value: " + value_text(entry) + " }")) return;
       }
     } else if (field.is_repeated()) {
@@ -89,7 +88,7 @@ class OptionWriter {
     const pb::FieldDescriptor& field = *values.front().field;
     if (!field.message_type()) return std::visit(ScalarLiteral{field}, scalar_of(values.back()));
     const WalkBudget::Level level(budget_);
-    const MessageFields fields = read_message(*field.message_type(), values, budget_);
+    const MessageFields fields = read_message(*field.message_type(), pool_, values, budget_);
     note(fields.error);
     std::vector<std::string> items;
     for (const FieldValues member : fields.by_field()) {
@@ -110,6 +109,7 @@ class OptionWriter {
     if (!error_) error_ = error;
   }
 
+  const pb::DescriptorPool& pool_;
   WalkBudget& budget_;
   std::optional<std::string> error_;
 };
@@ -118,7 +118,7 @@ class OptionWriter {
 
 Result<std::vector<std::string>> write_options(std::string_view wire, const OptionTypes& types,
                                                WalkBudget& budget) {
-  return OptionWriter(budget).write(wire, types);
+  return OptionWriter(types.pool(), budget).write(wire, types);
 }
 
 }  // namespace bellwether::schema::protobuf

@@ -20,26 +20,32 @@ std::size_t type_name_bytes(const pb::MethodDescriptorProto& method) {
 }
 std::size_t type_name_bytes(const pb::Message&) { return 0; }
 
+struct Interpreted {
+  std::vector<std::string> texts;
+  Digest skipped = 0;
+};
+
 // Puts the options into `target`, and returns them as text.
-Result<std::vector<std::string>> interpret(RawOptions& raw, pb::Message& target,
-                                           const pb::DescriptorPool& pool, const std::string& scope,
-                                           WalkBudget& budget) {
+Result<Interpreted> interpret(RawOptions& raw, pb::Message& target, const pb::DescriptorPool& pool,
+                              const std::string& scope, bool is_lenient, WalkBudget& budget) {
   const OptionTypes types(pool, *target.GetDescriptor());
-  const Result<void> encoded = encode_options(raw, types, scope, budget);
+  const Result<Digest> skipped = encode_options(raw, types, scope, is_lenient, budget);
   Result<std::vector<std::string>> texts;
-  if (encoded) texts = write_options(raw.wire, types, budget);
+  if (skipped) texts = write_options(raw.wire, types, budget);
   if (const auto excess = budget.excess()) return invalid("the reading of the file's options " + *excess);
-  if (!encoded) return tl::unexpected(encoded.error());
-  if (texts && !target.ParsePartialFromString(raw.wire)) return invalid("an option is malformed");
-  return texts;
+  if (!skipped) return tl::unexpected(skipped.error());
+  if (!texts) return tl::unexpected(texts.error());
+  if (!target.ParsePartialFromString(raw.wire)) return invalid("an option is malformed");
+  return Interpreted{*std::move(texts), *skipped};
 }
 
 }  // namespace
 
-Result<void> ResolvedFile::resolve(const pb::FileDescriptor& built, pb::FileDescriptorProto& unbuilt,
-                                   DetachedOptions options) {
+Result<void> ResolvedFile::resolve(const BuiltFile& built, pb::FileDescriptorProto& unbuilt,
+                                   DetachedOptions options, bool is_lenient) {
   // The copy has the same elements in the same order.
-  built.CopyTo(&proto_);
+  built.file->CopyTo(&proto_);
+  uninterpreted_ = built.lost;
   std::vector<const pb::Message*> originals;
   for_each_element(unbuilt, [&originals](const pb::Message& element, const std::string&) {
     originals.push_back(&element);
@@ -56,12 +62,21 @@ Result<void> ResolvedFile::resolve(const pb::FileDescriptor& built, pb::FileDesc
       result = invalid("the types that the file refers to have more than " +
                        std::to_string(all_names_bytes_max) + " bytes of full names");
     } else if (const auto raw = options.find(*original++); raw != options.end()) {
-      auto texts = interpret(raw->second, *element.mutable_options(), *built.pool(), scope, budget);
-      if (texts) options_[&element] = std::move(*texts);
-      if (!texts) result = invalid(place_of(element, scope) + ": " + texts.error().what);
+      auto read =
+          interpret(raw->second, *element.mutable_options(), *built.file->pool(), scope, is_lenient, budget);
+      if (!read) {
+        result = invalid(place_of(element, scope) + ": " + read.error().what);
+        return false;
+      }
+      options_[&element] = std::move(read->texts);
+      if (read->skipped != 0) uninterpreted_ += digest_of(place_of(element, scope), read->skipped);
+    } else {
+      // Only a repair can have given this element an option.
+      element.clear_options();
     }
     return result.has_value();
   });
+  if (result) rewrite_names(proto_, undisguised);
   return result;
 }
 

@@ -9,6 +9,9 @@
 #include <vector>
 
 #include "base/result.hpp"
+#include "schema/outline.hpp"
+#include "schema/protobuf/elements.hpp"
+#include "schema/protobuf/file_set.hpp"
 #include "schema/protobuf/library.hpp"
 #include "schema/protobuf/raw_options.hpp"
 
@@ -22,10 +25,13 @@ class ResolvedFile {
   ResolvedFile& operator=(const ResolvedFile&) = delete;
 
   // `built` was built from `unbuilt`, whose elements are the keys of `options`.
-  Result<void> resolve(const pb::FileDescriptor& built, pb::FileDescriptorProto& unbuilt,
-                       DetachedOptions options);
+  Result<void> resolve(const BuiltFile& built, pb::FileDescriptorProto& unbuilt, DetachedOptions options,
+                       bool is_lenient);
 
   const pb::FileDescriptorProto& proto() const { return proto_; }
+  void for_each(const auto& visit) { for_each_element(proto_, visit); }
+  // Returns a digest of what a lenient parse has left out of proto().
+  Digest uninterpreted() const { return uninterpreted_; }
   // Returns each option of an element of proto() as `name = value`.
   std::span<const std::string> options_of(const pb::Message& element) const;
   // Returns a field's options together with its default and its JSON name.
@@ -33,6 +39,7 @@ class ResolvedFile {
 
  private:
   pb::FileDescriptorProto proto_;
+  Digest uninterpreted_ = 0;
   std::unordered_map<const pb::Message*, std::vector<std::string>> options_;
 };
 

@@ -14,8 +14,9 @@ const json proto = {{"schemaType", "PROTOBUF"},
 TEST_F(Calls, ARegisteredSchemaIsFoundInEveryWay) {
   const Pending added = add("orders-value", {{"schema", R"({"type": "string"})"}});
   const std::string id = std::to_string(added.id());
-  const std::string version = R"({"subject":"orders-value","version":1,"id":)" + id +
-                              R"(,"schemaType":"AVRO","schema":"\"string\""})";
+  const std::string version =
+      R"({"subject":"orders-value","version":1,"id":)" + id +
+      R"(,"guid":"095d71cf-1255-6b9d-5e33-0ad575b3df5d","schemaType":"AVRO","schema":"\"string\""})";
   EXPECT_EQ(added.response->body, version);
   EXPECT_EQ(added.response->type, "application/vnd.schemaregistry.v1+json");
   for (const std::string which : {"1", "latest", "-1", "1/"})
@@ -25,7 +26,8 @@ TEST_F(Calls, ARegisteredSchemaIsFoundInEveryWay) {
   EXPECT_EQ(text("/subjects"), R"(["orders-value"])");
   EXPECT_EQ(text("/subjects/orders-value/versions"), "[1]");
   EXPECT_EQ(text("/subjects/orders-value/versions/1/schema"), "\"string\"");
-  EXPECT_EQ(text("/schemas/ids/" + id), R"({"schemaType":"AVRO","schema":"\"string\""})");
+  EXPECT_EQ(text("/schemas/ids/" + id),
+            R"({"guid":"095d71cf-1255-6b9d-5e33-0ad575b3df5d","schemaType":"AVRO","schema":"\"string\""})");
   EXPECT_EQ(text("/schemas/ids/" + id + "/schema"), "\"string\"");
   EXPECT_EQ(text("/schemas/ids/" + id + "/subjects"), R"(["orders-value"])");
   EXPECT_EQ(text("/schemas/ids/" + id + "/versions"), R"([{"subject":"orders-value","version":1}])");
@@ -63,7 +65,8 @@ TEST_F(Calls, EachMissingThingHasItsCode) {
                                                           {"/subjects/%FF/versions", 42208},
                                                           {"/subjects/:.x:a/versions", 42208},
                                                           {"/subjects//versions", 42208},
-                                                          {"/schemas/guids/1", 404},
+                                                          {"/schemas/guids/1", 40403},
+                                                          {"/schemas/names/1", 404},
                                                           {"/subjects/a", 405}};
   for (const auto& [target, code] : cases) {
     const Pending failed = get(target);

@@ -47,6 +47,19 @@ TEST_F(Decode, ABadValueHasItsOwnError) {
   EXPECT_EQ(node.keys.asked, service::StoreService::Freshness::latest);
 }
 
+TEST_F(Decode, ValuesOfSeveralSchemasKeepTheirOrder) {
+  std::vector<SchemaId> ids;
+  for (const char* name : {"a", "b", "c"})
+    ids.push_back(add(name, avro_record("", {avro_field(name, "int")})).id());
+  std::vector<std::string> values;
+  for (std::size_t at = 0; at < 9; ++at)
+    values.push_back(value_of(ids[at % 3], std::string(1, static_cast<char>(2 * at))));
+  const json results = decode(values).body()["results"];
+  ASSERT_EQ(results.size(), values.size());
+  for (std::size_t at = 0; at < values.size(); ++at)
+    EXPECT_EQ(results[at]["json"], json({{std::string(1, "abc"[at % 3]), at}}).dump());
+}
+
 TEST_F(Decode, ALocalCallDoesNotAskTheLeaderForAnUnknownId) {
   for (const char* target : {"/v1/decode?local=true", "/v1/decode?local=1"}) {
     const json results = post(target, {{"values", json::array({value_of(7, "x")})}}).body()["results"];

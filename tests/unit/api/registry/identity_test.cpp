@@ -35,7 +35,7 @@ TEST_F(Identity, FingerprintsAndIdsAreFixed) {
 TEST_F(Identity, TheKeysAndValuesAreFixed) {
   add("key", fixed_key);
   mode("o", "IMPORT");
-  add("o", with(optional_key, {{"id", 258}, {"version", 3}}));
+  add("o", with(optional_key, {{"schema", R"(["null","Key"])"}, {"id", 258}, {"version", 3}}));
   put("/config/o", {{"compatibility", "FULL"}, {"normalize", true}});
   remove("/subjects/o");
   const std::string fingerprint(View(node.keys.store).fingerprint(258));

@@ -132,23 +132,41 @@ TEST_F(Limits, AListOfOneLongTextIsBounded) {
 }
 
 TEST_F(Limits, TheCacheEvictsTheLeastRecentlyUsedSchemasButKeepsTwo) {
-  const View view(node.keys.store);
   ParsedSchemas schemas;
-  const auto parse = [&](std::size_t bytes) {
-    const std::string sent = schema_of_bytes(bytes)["schema"].get<std::string>();
-    return schemas.of_request(view, {.format = schema::Format::json, .text = sent}, {}, false).value();
+  const auto parse = [&](const std::string& sent) {
+    return schemas.of_request(sent, {.format = schema::Format::json, .text = sent}, {}, false).schema.value();
   };
-  const schema::SchemaPtr kept = parse(100), evicted = parse(101);
-  for (std::size_t bytes = 102; bytes < 1000; ++bytes) {
-    parse(bytes);
-    ASSERT_EQ(parse(100), kept);
+  const auto titled = [](std::size_t bytes) { return schema_of_bytes(bytes)["schema"].get<std::string>(); };
+  const schema::SchemaPtr kept = parse(titled(100)), evicted = parse(titled(101));
+  for (std::size_t bytes = mib / 4; bytes < mib / 4 + 40; ++bytes) {
+    parse(titled(bytes));
+    ASSERT_EQ(parse(titled(100)), kept);
     ASSERT_LE(schemas.counted_bytes(), parsed_bytes_max);
   }
-  EXPECT_NE(parse(101), evicted);
-  const schema::SchemaPtr largest = parse(mib);
-  parse(mib - 1);
-  EXPECT_EQ(parse(mib), largest);
-  EXPECT_NE(parse(100), kept);
+  EXPECT_NE(parse(titled(101)), evicted);
+  const auto dense = [](int value) { return json({{"default", std::vector(200'000, value)}}).dump(); };
+  const schema::SchemaPtr largest = parse(dense(1));
+  parse(dense(2));
+  EXPECT_EQ(parse(dense(1)), largest);
+  EXPECT_NE(parse(titled(100)), kept);
+}
+
+TEST_F(Limits, TheCacheHoldsSixtyImportersOfALargeSchema) {
+  std::vector<json> fields;
+  for (int at = 0; at < 1500; ++at) fields.push_back(optional_field("f" + std::to_string(at)));
+  add("part", avro_record("", fields, "Part"));
+  std::vector<SchemaId> ids;
+  for (int at = 0; at < 60; ++at) {
+    const std::string name = "E" + std::to_string(at);
+    ids.push_back(
+        add(name, with(avro_record("", {avro_field("p", "Part")}, name), reference_to("Part", "part", 1)))
+            .id());
+  }
+  const View view(node.keys.store);
+  ParsedSchemas schemas;
+  for (const SchemaId id : ids) ASSERT_TRUE(schemas.of_id(view, id));
+  for (const SchemaId id : ids) EXPECT_TRUE(schemas.is_parsed(view, id));
+  EXPECT_LT(schemas.counted_bytes(), parsed_bytes_max / 4);
 }
 
 }  // namespace

@@ -47,6 +47,50 @@ TEST_F(Running, EachEarlierVersionIsAJobAndOtherCallsRunInBetween) {
   EXPECT_EQ(slow.version(), 6);
 }
 
+// Each client of a new deploy registers the same next version.
+TEST_F(Running, CallsShareTheirComparisonsAndADroppedCallLosesNone) {
+  constexpr int versions = 40, clients = 20;
+  for (int at = 0; at < versions; ++at) add("a", avro_record(std::to_string(at)));
+  level("a", "FULL_TRANSITIVE");
+  node.keys.work = &held;
+  {
+    const Pending dropped = add("a", avro_record("next"));
+    for (int job = 0; job < versions / 2; ++job, settle()) held.run_one();
+  }
+  std::vector<Pending> calls;
+  for (int at = 0; at < clients; ++at) calls.push_back(add("a", avro_record("next")));
+  EXPECT_LE(run_jobs(), versions / 2 + 2 * clients);
+  for (const Pending& one : calls) EXPECT_EQ(one.version(), versions + 1);
+}
+
+TEST_F(Running, OfManyLongCallsAFewFinishFirst) {
+  constexpr std::size_t versions = 40, clients = 20;
+  for (std::size_t at = 0; at < versions; ++at) add("a", avro_record(std::to_string(at)));
+  level("a", "FULL_TRANSITIVE");
+  node.keys.work = &held;
+  std::vector<Pending> calls;
+  for (std::size_t at = 0; at < clients; ++at)
+    calls.push_back(post("/compatibility/subjects/a/versions", avro_record("next " + std::to_string(at))));
+  std::size_t jobs = 0;
+  for (; calls.front().status() == 0; ++jobs, settle()) held.run_one();
+  EXPECT_LE(jobs, clients * short_call_jobs_max + long_calls_max * versions);
+  // The calls that are dropped while they run or wait leave their turns to the last one.
+  calls.erase(calls.begin(), calls.end() - 1);
+  run_jobs();
+  EXPECT_EQ(calls.back().body()["is_compatible"], true);
+}
+
+TEST_F(Running, AfterARestartEachJobParsesOneVersionToFindARequest) {
+  for (int at = 0; at < 10; ++at) add("a", avro_record(std::to_string(at)));
+  restart({.store_bytes_max = 1 << 26});
+  node.keys.work = &held;
+  for (const int jobs : {10, 1}) {
+    const Pending missing = post("/subjects/a", avro_record("other"));
+    EXPECT_EQ(run_jobs(), jobs);
+    EXPECT_EQ(missing.code(), 40403);
+  }
+}
+
 TEST_F(Running, AfterAConflictOnlyTheNewVersionIsCompared) {
   level("a", "BACKWARD_TRANSITIVE");
   for (const char* doc : {"1", "2", "3"}) add("a", avro_record(doc));

@@ -63,7 +63,7 @@ TEST_F(Settings, OnlyAnImportChoosesItsIdAndVersion) {
     return with(avro_record(doc, {avro_field(doc, "int")}), {{"id", id}, {"version", version}});
   };
   EXPECT_EQ(add("a", numbered("x", 7, 0)).code(), 42205);
-  EXPECT_EQ(add("a", numbered("x", 0, 1)).code(), 42205);
+  EXPECT_EQ(add("a", numbered("x", 0, 4)).code(), 42201);
   mode("a", "IMPORT");
   EXPECT_EQ(add("a", numbered("x", 0, 1)).code(), 42205);
   EXPECT_EQ(add("a", numbered("x", 7, 4)).id(), 7U);
@@ -81,7 +81,7 @@ TEST_F(Settings, OnlyAnImportChoosesItsIdAndVersion) {
 }
 
 TEST_F(Settings, AnImportedTextThatCannotBeParsedKeepsItsProducersWorking) {
-  const json invalid = {{"schema", R"({"type": "record", "name": "no-name", "fields": []})"}};
+  const json invalid = {{"schema", R"({"type": "record", "name": "NoFields"})"}};
   mode("a", "IMPORT");
   EXPECT_EQ(add("a", with(invalid, {{"id", 7}})).code(), 200);
   remove("/mode/a");

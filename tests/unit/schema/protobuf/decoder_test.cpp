@@ -152,7 +152,7 @@ TEST(ProtobufDecoder, ReadsEveryEncodingThatADeserializerReads) {
 TEST(ProtobufDecoder, FindsTheMessageByItsPositions) {
   const SchemaPtr schema = parsed(proto3(R"(
     message A { int32 a = 1; }
-    message B { map<int32, int32> m = 2; message C { int32 c = 1; } message D { int32 d = 1; } })"));
+    message B { message C { int32 c = 1; } message D { int32 d = 1; } map<int32, int32> m = 2; })"));
   EXPECT_EQ(schema->decode("\0\x08\x01"s).json, R"({"a":1})");
   EXPECT_EQ(schema->decode("\x02\0\x08\x01"s).json, R"({"a":1})");
   EXPECT_EQ(schema->decode("\x02\x02").json, R"({"m":{}})");

@@ -117,7 +117,9 @@ TEST(ProtobufSeeded, WhatIsReturnedParsesToTheSameFormAndPositions) {
     expect_round_trips(parsed(descriptor));
     expect_round_trips(parsed(descriptor, {}, true));
     EXPECT_EQ(positions_in(*parsed(descriptor)->serialized()), positions_in(descriptor));
-    EXPECT_EQ(parsed(descriptor, {}, true)->canonical_form(), form_of(text));
+    EXPECT_EQ(parsed(descriptor, {}, true)->normalized_form(), form_of(text));
+    EXPECT_EQ(parsed(parsed(descriptor)->text(), {}, true)->canonical_form(), form_of(text));
+    EXPECT_EQ(parsed(descriptor)->outline().content, parsed(text)->outline().content);
   }
 }
 
