@@ -1,44 +1,13 @@
 #include "schema/json_spelling.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <cstddef>
-#include <cstdint>
 #include <vector>
 
 #include "base/json_bounds.hpp"
+#include "base/json_surrogates.hpp"
 
 namespace bellwether::schema {
-namespace {
-
-constexpr std::string_view replacement_escape = "\\uFFFD";
-
-enum class Surrogate : std::uint8_t { none, high, low };
-
-Surrogate surrogate_at(std::string_view text, std::size_t at) {
-  const std::string_view escape = text.substr(std::min(at, text.size()), replacement_escape.size());
-  if (!escape.starts_with("\\u")) return Surrogate::none;
-  unsigned unit = 0;
-  std::from_chars(escape.data() + 2, escape.data() + escape.size(), unit, 16);
-  if (unit < 0xD800 || unit > 0xDFFF) return Surrogate::none;
-  return unit < 0xDC00 ? Surrogate::high : Surrogate::low;
-}
-
-void replace_unpaired_surrogates(std::string& text, std::size_t begin, std::size_t end) {
-  constexpr std::size_t escape_bytes = replacement_escape.size();
-  for (std::size_t at = begin; at < end; ++at) {
-    if (text[at] != '\\') continue;
-    const Surrogate surrogate = surrogate_at(text, at);
-    if (surrogate == Surrogate::high && surrogate_at(text, at + escape_bytes) == Surrogate::low) {
-      at += escape_bytes;
-    } else if (surrogate != Surrogate::none) {
-      text.replace(at, escape_bytes, replacement_escape);
-    }
-    ++at;
-  }
-}
-
-}  // namespace
 
 std::string as_standard_json(std::string_view text) {
   std::string json(text);
@@ -46,7 +15,9 @@ std::string as_standard_json(std::string_view text) {
     const std::string_view rest = text.substr(at);
     if (rest.starts_with('"')) {
       const std::size_t end = std::min(end_of_json_string(text, at), text.size());
-      replace_unpaired_surrogates(json, at, end);
+      for_each_lone_surrogate(text.substr(at, end - at), [&](std::size_t offset) {
+        json.replace(at + offset, unicode_escape_bytes, "\\uFFFD");
+      });
       at = end;
     } else if (rest.starts_with("//") || rest.starts_with("/*")) {
       const std::string_view closer = rest[1] == '/' ? "\n" : "*/";

@@ -11,7 +11,7 @@
 
 namespace bellwether::schema {
 
-// Java's parsers accept comments and unpaired surrogates. Returns the text with blanks in the place of the former, and
+// Java's parsers accept comments and lone surrogates. Returns the text with blanks in the place of the former, and
 // U+FFFD in the place of the latter.
 std::string as_standard_json(std::string_view text);
 

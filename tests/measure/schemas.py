@@ -4,7 +4,9 @@
 reads     the rate of reads by id, against stale reads of a key with the same text
 puts      the 99th percentile of a put on three nodes, while one client registers schemas at the limits or has hostile
           values decoded, against that on the idle cluster. A process that only keeps one core busy is the control.
-subjects  the time of a registration with ten times as many subjects"""
+subjects  the time of a registration with ten times as many subjects
+deploy    the time until 200 clients have registered the same next version of a transitive subject, against one client
+types     the time to decode values of 60 types that share an import, against as many values of one type"""
 import argparse
 import base64
 import collections
@@ -14,8 +16,10 @@ import http.client
 import itertools
 import json
 import multiprocessing
+import random
 import socket
 import statistics
+import threading
 import time
 from collections.abc import Callable, Iterator
 from typing import Any
@@ -23,7 +27,7 @@ from typing import Any
 import rig
 from harness.cluster import Cluster, Node
 from hostile_values import hostile_values
-from registry_calls import Registry, record, schema_request
+from registry_calls import Registry, framed, record, schema_request
 
 TEXT_BYTES_MAX = 1 << 20
 # Each registration replaces this by a number, which makes the schema a new one.
@@ -34,6 +38,11 @@ CONNECTIONS, WINDOW = 4, 32
 def typical_schema(name: str) -> dict[str, Any]:
     optional = {"type": ["null", "string"], "default": None}
     return record(name, *({"name": f"field{number}", **optional} for number in range(15)))
+
+
+def wide_schema(doc: str) -> dict[str, Any]:
+    optional = {"type": ["null", "string"], "default": None}
+    return record("Wide", *({"name": f"field{number}", **optional} for number in range(150)), doc=doc)
 
 
 @contextlib.contextmanager
@@ -187,8 +196,77 @@ def measure_subjects(options: argparse.Namespace) -> None:
                *map(list, zip(*medians)), "ms")
 
 
+def deploy_ms(registry: Registry, mark: str, clients: int) -> float:
+    request = json.dumps(schema_request(wide_schema(mark))).encode()
+    start = threading.Barrier(clients + 1)
+
+    def register() -> int:
+        start.wait()
+        return int(registry.call("POST", "/subjects/wide-value/versions", request)["id"])
+    with concurrent.futures.ThreadPoolExecutor(clients) as threads:
+        results = [threads.submit(register) for _ in range(clients)]
+        start.wait()
+        began = time.monotonic()
+        if len({result.result() for result in results}) != 1:
+            raise AssertionError("the clients have got different ids")
+        return 1000 * (time.monotonic() - began)
+
+
+def measure_deploy(options: argparse.Namespace) -> None:
+    with started(options, 3) as leader:
+        registry = Registry.at(leader)
+        for version in range(200):
+            registry.register("wide-value", wide_schema(str(version)))
+        registry.call("PUT", "/config/wide-value", {"compatibility": "FULL_TRANSITIVE"})
+        took = [[deploy_ms(registry, f"{turn} by {clients}", clients) for clients in (200, 1)]
+                for turn in range(options.rounds)]
+    tell_ratio("the next of 200 versions by 200 clients and by one", *map(list, zip(*took)), "ms")
+
+
+def register_types(registry: Registry, kind: str, shared_fields: int) -> list[bytes]:
+    """Returns a value of each of 60 types. Each imports one schema, in which a field takes about 50 bytes."""
+    parts = [[f"field_{part}_{number}_with_a_name_of_ordinary_length" for number in range(20)]
+             for part in range(shared_fields // 20)]
+    if kind == "AVRO":
+        shared: Any = record("Shared", *({"name": name, "type": "string"} for part in parts for name in part))
+        types: list[Any] = [record(f"Event{number}", {"name": "id", "type": "string"},
+                                   {"name": "shared", "type": ["null", "Shared"]}) for number in range(60)]
+        payload = b"\x0ahello\0"
+    else:
+        shared = 'syntax = "proto3"; message Shared {}' + "".join(
+            f"message Part{at} {{{''.join(f'string {name} = {tag};' for tag, name in enumerate(part, 1))}}}"
+            for at, part in enumerate(parts))
+        types = [f'syntax = "proto3"; import "Shared"; message Event{number} {{ string id = 1; Shared shared = 2; }}'
+                 for number in range(60)]
+        payload = b"\0\x0a\x05hello"
+    subject = f"{kind}{shared_fields}"
+    registry.register(subject, shared, kind)
+    return [framed(registry.register(f"{subject}-{number}", text, kind, [("Shared", subject, 1)]), payload)
+            for number, text in enumerate(types)]
+
+
+def decode_ms(registry: Registry, values: list[bytes]) -> float:
+    began = time.monotonic()
+    if any("error" in result for result in registry.decode(values)):
+        raise AssertionError("a value was not decoded")
+    return 1000 * (time.monotonic() - began)
+
+
+def measure_types(options: argparse.Namespace) -> None:
+    with started(options, 1) as node:
+        registry = Registry.at(node)
+        for kind, shared_fields in itertools.product(("AVRO", "PROTOBUF"), (240, 2000)):
+            values = register_types(registry, kind, shared_fields)
+            mixed = random.Random(1).choices(values, k=10_000)
+            took = [[decode_ms(registry, some) for some in (mixed, values[:1] * len(mixed))]
+                    for _ in range(options.rounds)]
+            tell_ratio(f"10,000 values of 60 types and of one in {kind}, which import {shared_fields:,} fields",
+                       *map(list, zip(*took)), "ms")
+
+
 def main() -> None:
-    parts = {"reads": measure_reads, "puts": measure_puts, "subjects": measure_subjects}
+    parts = {"reads": measure_reads, "puts": measure_puts, "subjects": measure_subjects, "deploy": measure_deploy,
+             "types": measure_types}
     parser = rig.parser_of(__doc__)
     parser.add_argument("--only", choices=parts, help="one of the measurements")
     parser.add_argument("--rounds", type=int, default=5, help="of each measurement; the median is printed")

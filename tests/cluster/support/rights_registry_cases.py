@@ -20,8 +20,9 @@ def setting(path: str, **fields: str) -> Http:
 def registry_case(name: str, call: Callable[[Http], bytes]) -> Http:
     """`call` sends a request with all permissions, and returns the response's body."""
     method, path = name.split()[:2]
-    schema_id = json.loads(call(registration(SUBJECT)))["id"]
-    path = path.replace("/ids/*", f"/ids/{schema_id}").replace("/versions/*", "/versions/latest")
+    registered = json.loads(call(registration(SUBJECT)))
+    path = path.replace("/ids/*", f"/ids/{registered['id']}").replace("/guids/*", f"/guids/{registered['guid']}")
+    path = path.replace("/versions/*", "/versions/latest")
     changed = "AppShared" if name.endswith("shared subject") else "app-changed-value"
     if method == "GET":
         return Http(method, path.replace("*", SUBJECT) + "?defaultToGlobal=true")
