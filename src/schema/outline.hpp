@@ -20,12 +20,14 @@ inline Digest digest_of(std::string_view text, Digest before = 0) {
 }
 
 struct Outline {
-  // This covers what the schema declares. In Avro it includes the referenced types, and in Protobuf it lacks the next two.
+  // This covers what the schema declares. In Avro it includes the referenced types, and in Protobuf it lacks the next three.
   Digest content = 0;
   // This covers the orders that `normalize` changes and the fingerprint keeps, such as that of an enum's values.
   Digest order = 0;
   // This is 0 unless the entry type of a map precedes a nested message, whose position `normalize` would change.
   Digest positions = 0;
+  // This covers the standard options of a Protobuf text that a lenient parse has skipped. A descriptor loses them unnoticed.
+  Digest unknown_options = 0;
 
   // These are the contents that Confluent's registry keeps of a Protobuf descriptor, which loses its custom options, and of a
   // normalized Avro schema.

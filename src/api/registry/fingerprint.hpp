@@ -22,4 +22,7 @@ Fingerprint fingerprint_of(const View& view, schema::Format format, std::string_
 // Returns the id that the fingerprint gives, or the next one that no fingerprint has had.
 SchemaId derive_id(const View& view, const Fingerprint& fingerprint);
 
+// Returns true if the id does not follow from its fingerprint, so that another kind of registry has chosen it.
+bool is_foreign_id(const View& view, SchemaId id);
+
 }  // namespace bellwether::registry

@@ -30,7 +30,11 @@ class SchemaTask {
  public:
   using Decide = Checked<Step> (SchemaTask::*)(const Job&, const Candidate&);
 
-  SchemaTask(Call call, Decide decide) : call_(std::move(call)), decide_(decide) {}
+  SchemaTask(Call call, Decide decide)
+      : call_(std::move(call)),
+        decide_(decide),
+        finder_(decide == &SchemaTask::look_up ? VersionFinder::Purpose::lookup
+                                               : VersionFinder::Purpose::registration) {}
 
   Checked<Step> operator()(const Job& job) {
     if (!request_) {

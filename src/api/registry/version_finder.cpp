@@ -4,6 +4,7 @@
 #include <set>
 #include <tuple>
 
+#include "api/registry/fingerprint.hpp"
 #include "schema/limits.hpp"
 
 namespace bellwether::registry {
@@ -25,11 +26,13 @@ bool have_same_subjects(const std::vector<Reference>& left, const std::vector<Re
 // Judges versions within one job. After it has had to put off a second parse, its results are meaningless.
 class Judge {
  public:
-  Judge(const View& view, ParsedSchemas& schemas, const Candidate& candidate, const schema::Outline& request)
+  Judge(const View& view, ParsedSchemas& schemas, const Candidate& candidate, const schema::Outline& request,
+        VersionFinder::Purpose purpose)
       : view_(view),
         schemas_(schemas),
         candidate_(candidate),
         request_(request),
+        is_lookup_(purpose == VersionFinder::Purpose::lookup),
         references_(sorted_by_name(candidate.schema.references)) {}
 
   bool has_put_off() const { return has_put_off_; }
@@ -40,9 +43,16 @@ class Judge {
     if (!stored || stored->format != candidate_.schema.format) return std::nullopt;
     const std::vector<Reference> references = sorted_by_name(stored->references);
     // Java's Avro serializer writes the referenced types out, and some clients upload files that others take for built in.
-    const bool needs_references = !references_.empty();
+    const bool needs_references = !references_.empty() || stored->format == schema::Format::json;
     if (needs_references && !have_same_subjects(references_, references)) return std::nullopt;
+    // A version that was registered here is valid, and has the text that its client sent.
+    const bool is_foreign = is_foreign_id(view_, version.id);
+    const bool may_differ = is_exact || is_foreign || (is_lookup_ && !candidate_.violation);
+    const bool may_be_written_out =
+        stored->format == schema::Format::avro && !needs_references && !references.empty();
+    if (!may_differ && (!may_be_written_out || candidate_.violation)) return std::nullopt;
     const schema::Outline outline = outline_of(version.id).value_or(schema::Outline());
+    if (!may_differ && outline.content != request_.content) return std::nullopt;
     compared_.clear();
     if (!is_exact &&
         (!is_stored_as(request_, outline) || (needs_references && !are_alike(references_, references))))
@@ -72,6 +82,7 @@ class Judge {
     const bool has_content = stored.content == sent.content ||
                              (request_.is_descriptor && stored.content == sent.descriptor_content) ||
                              (candidate_.normalizes && stored.content == sent.normalized_content);
+    if (!request_.is_descriptor && stored.unknown_options != sent.unknown_options) return false;
     if (candidate_.normalizes) return has_content && stored.positions == 0;
     return has_content && stored.order == sent.order && stored.positions == sent.positions;
   }
@@ -106,6 +117,7 @@ class Judge {
   ParsedSchemas& schemas_;
   const Candidate& candidate_;
   const schema::Outline& request_;
+  const bool is_lookup_;
   const std::vector<Reference> references_;
   std::set<std::pair<SchemaId, SchemaId>> compared_;
   bool has_parsed_ = false;
@@ -141,13 +153,13 @@ VersionFinder::Progress VersionFinder::find_next(const View& view, ParsedSchemas
 
   // Between two attempts the config can change, and so can the version behind a reference to -1.
   if (fingerprints_ != candidate.fingerprints || normalizes_ != candidate.normalizes) {
-    *this = {};
+    *this = VersionFinder(purpose_);
     fingerprints_ = candidate.fingerprints;
     normalizes_ = candidate.normalizes;
     outline_ = candidate.parsed->outline();
   }
   if (!exact.empty()) versions = exact;
-  Judge judge(view, schemas, candidate, outline_);
+  Judge judge(view, schemas, candidate, outline_, purpose_);
   for (const Version& version : versions) {
     const auto place = std::ranges::lower_bound(judged_, version.created);
     if (place != judged_.end() && *place == version.created) continue;

@@ -7,6 +7,7 @@
 #pragma once
 
 #include <compare>
+#include <cstdint>
 #include <optional>
 #include <span>
 #include <utility>
@@ -43,12 +44,19 @@ class VersionFinder {
     auto operator<=>(const Closeness&) const = default;
   };
 
+  // A registration must not take a changed schema for an earlier one. So it disregards differences only in a version that
+  // another registry has rewritten, or in how Avro's references are written.
+  enum class Purpose : std::uint8_t { lookup, registration };
+
+  explicit VersionFinder(Purpose purpose) : purpose_(purpose) {}
+
   Progress find_next(const View& view, ParsedSchemas& schemas, const Candidate& candidate,
                      std::span<const Version> versions);
 
  private:
   std::optional<Version> closest_of(std::span<const Version> versions) const;
 
+  Purpose purpose_;
   // The remaining members belong to a candidate with these fingerprints.
   std::vector<Fingerprint> fingerprints_;
   bool normalizes_ = false;

@@ -31,6 +31,7 @@ class SchemaSelection {
 
   // Any version makes the id resolve. A live one also serves the producers that look it up.
   void add_id(registry::SchemaId id) {
+    selected_.named_ids.insert(api_number(id));
     if (selected_.schemas.contains(api_number(id))) return;
     std::optional<std::pair<std::string_view, registry::Version>> chosen;
     view_.visit_uses(id, [&](std::string_view subject, const registry::Version& version) {

@@ -33,6 +33,10 @@ struct TopicSchemas {
   std::map<std::string, std::map<std::int32_t, std::int32_t>> ids_by_number;
   // These are the own configs of the topic's subjects.
   std::map<std::string, RegistryConfig> configs;
+  // The keys and values name these ids.
+  std::set<std::int32_t> named_ids;
+  // The topic is restored under another name, so the original and its subjects may be in use.
+  bool is_for_copy = false;
 };
 
 class BackupSchemas {

@@ -13,13 +13,6 @@
 namespace bellwether::ctl {
 namespace {
 
-// Returns true if `level` refuses every schema that `other` refuses.
-bool includes_checks_of(const std::string& level, const std::string& other) {
-  if (other == "NONE") return true;
-  if (other.ends_with("_TRANSITIVE") && !level.ends_with("_TRANSITIVE")) return false;
-  return level.starts_with("FULL") || level.starts_with(other);
-}
-
 std::string describe_settings(const RegistryConfig& config) {
   std::string text = config.level.empty() ? "" : "the level " + printable(config.level);
   if (!config.normalize) return text;
@@ -234,15 +227,15 @@ class SchemaCopy {
   }
 
   // Returns the level to set for a subject that has none of its own at the source, or an empty string. Its own level at
-  // the destination may be an operator's choice or that of an earlier run, so only a stricter one replaces it.
+  // the destination may be an operator's choice, so it stays.
   std::string level_to_inherit(const std::string& subject, const std::string& own_level) {
     if (own_level.empty()) return withheld_.level;
-    if (source_level_.empty() || source_level_ == own_level) return {};
-    const bool replaces = includes_checks_of(source_level_, own_level);
-    remarks_.warnings.push_back(
-        printable(subject) + (replaces ? " loses" : " keeps") + " its own level " + printable(own_level) +
-        " at the destination; at the source it has the global level " + printable(source_level_));
-    return replaces ? source_level_ : "";
+    if (!source_level_.empty() && source_level_ != own_level) {
+      remarks_.warnings.push_back(printable(subject) + " keeps its own level " + printable(own_level) +
+                                  " at the destination; at the source it has the global level " +
+                                  printable(source_level_));
+    }
+    return {};
   }
 
   // A subject of which nothing is copied may be somebody else's at the destination, even if the source has that name.

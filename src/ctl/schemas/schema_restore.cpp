@@ -48,6 +48,7 @@ class SchemaRestore {
     // This is the highest number in the cluster, in the backup, or among the additions.
     std::int32_t last_number = 0;
     // The cluster has given one of the backup's numbers to another id, as after a producer has registered its schema anew.
+    // For a copy, any subject that the cluster has counts as diverged, because its owner may have deleted versions on purpose.
     bool has_diverged = false;
     bool is_config_restored = false;
   };
@@ -84,6 +85,7 @@ class SchemaRestore {
     const auto& ids = needed_.ids_by_number.at(name);
     subject.last_number =
         std::max(ids.rbegin()->first, subject.numbers.empty() ? 0 : *subject.numbers.rbegin());
+    subject.has_diverged = needed_.is_for_copy && !subject.numbers.empty();
     for (const auto& [number, id] : ids) {
       if (subject.has_diverged || !subject.numbers.contains(number)) continue;
       const auto present = cluster_.version({name, number}, Deleted::included);
@@ -137,6 +139,8 @@ class SchemaRestore {
         return failure(std::errc::file_exists, "they reference " + describe_version(version.key) +
                                                    ", which is another schema in the cluster");
       }
+      const bool is_used = is_referenced || needed_.named_ids.contains(version.id);
+      if (!is_used && needed_.is_for_copy && subjects_.at(version.key.subject).has_diverged) continue;
       const bool needs_number =
           is_referenced || (version.is_of_topic && !subjects_.at(version.key.subject).has_diverged);
       if (!resolving_ids_.contains(version.id) || (slot == Slot::free && needs_number))

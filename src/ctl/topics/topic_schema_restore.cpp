@@ -7,6 +7,7 @@
 #include "ctl/schemas/connections.hpp"
 #include "ctl/schemas/copy_progress.hpp"
 #include "ctl/schemas/schema_restore.hpp"
+#include "records/builder.hpp"
 
 namespace bellwether::ctl {
 namespace {
@@ -38,10 +39,13 @@ Result<void> note_schema_ids(const backup::TopicReader& source, BackupSchemas& s
 }
 
 Error with_way_out(Error error) {
-  const bool is_refused = error.code == std::errc::operation_not_permitted;
+  const char* const remedy = error.code == std::errc::operation_not_permitted
+                                 ? "Use a token with the permission operate"
+                             : error.code == std::errc::file_exists
+                                 ? "Delete the cluster's version permanently, or restore into another cluster"
+                                 : "Try again when that is resolved";
   error.what = "the schemas of the topic are not restored: " + error.what + ". No message was appended. " +
-               (is_refused ? "Use a token with the permission operate" : "Try again when that is resolved") +
-               ", or add --no-schemas to restore messages that consumers may be unable to decode";
+               remedy + ", or add --no-schemas to restore messages that consumers may be unable to decode";
   return error;
 }
 
@@ -63,7 +67,8 @@ Result<std::size_t> restore_schemas_of_topic(const Options& options, const backu
   BackupSchemas schemas(source.state().store());
   if (options.no_schemas || schemas.is_empty()) return 0;
   if (auto noted = note_schema_ids(source, schemas); !noted) return tl::unexpected(noted.error());
-  const TopicSchemas needed = schemas.needed_by(source.topic().name);
+  TopicSchemas needed = schemas.needed_by(source.topic().name);
+  needed.is_for_copy = options.restore_as && options.restore_as != source.topic().name;
   if (needed.versions.empty()) return 0;
   const RegistryApi cluster("the cluster", connect_to_cluster(options.members, options.timeout));
   CopyRemarks remarks;

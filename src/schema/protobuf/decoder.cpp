@@ -169,9 +169,8 @@ class ValueDecoder {
 Decoded refuse_ambiguous(const pb::Descriptor& one, const pb::Descriptor& other) {
   return {.json = {},
           .error = "the value may be " + full_name_of(other) + " or " + full_name_of(one) +
-                   ", because clients disagree on whether maps count for a message's position; declare "
-                   "nested messages "
-                   "before maps, or send top-level messages"};
+                   ", because clients disagree on whether maps count for a nested message's position; send "
+                   "top-level messages"};
 }
 
 }  // namespace

@@ -258,6 +258,7 @@ Outline outline_of_spelling(UnbuiltFile& file, std::string_view source) {
 }
 
 void complete_outline(Outline& outline, ResolvedFile& file) {
+  outline.unknown_options = file.unknown_options();
   outline.content += file.uninterpreted();
   outline.descriptor_content = outline.content;
   DeclarationReader reader(outline, file);

@@ -304,12 +304,12 @@ Digest digest_of_statement(Literal statement) {
 
 }  // namespace
 
-Result<Digest> encode_options(RawOptions& options, const OptionTypes& types, const std::string& scope,
-                              bool is_lenient, WalkBudget& budget) {
+Result<SkippedOptions> encode_options(RawOptions& options, const OptionTypes& types, const std::string& scope,
+                                      bool is_lenient, WalkBudget& budget) {
   constexpr std::size_t steps_per_exception = 50;
   const OptionScope option_scope{types, scope, budget};
   std::set<OptionPath> assigned;
-  Digest skipped = 0;
+  SkippedOptions skipped;
   for (const Literal& statement : options.statements) {
     if (is_option_of_editions(statement)) continue;
     try {
@@ -319,7 +319,8 @@ Result<Digest> encode_options(RawOptions& options, const OptionTypes& types, con
     } catch (const SyntaxError& error) {
       if (!is_lenient || !budget.spend(steps_per_exception))
         return invalid("option " + written_name(statement) + ": " + error.cause);
-      if (statement.name(0).is_extension()) skipped += digest_of_statement(statement);
+      (statement.name(0).is_extension() ? skipped.custom : skipped.standard) +=
+          digest_of_statement(statement);
     }
   }
   return skipped;

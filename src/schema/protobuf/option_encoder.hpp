@@ -14,9 +14,14 @@
 
 namespace bellwether::schema::protobuf {
 
+struct SkippedOptions {
+  Digest custom = 0;
+  Digest standard = 0;
+};
+
 // Appends the statements of one element to its `wire`. If the budget is exhausted, an error's cause is
-// meaningless. A lenient call skips the statements that it cannot encode, and returns a digest of the custom ones among them.
-Result<Digest> encode_options(RawOptions& options, const OptionTypes& types, const std::string& scope,
-                              bool is_lenient, WalkBudget& budget);
+// meaningless. A lenient call skips the statements that it cannot encode, and returns their digests.
+Result<SkippedOptions> encode_options(RawOptions& options, const OptionTypes& types, const std::string& scope,
+                                      bool is_lenient, WalkBudget& budget);
 
 }  // namespace bellwether::schema::protobuf

@@ -68,7 +68,7 @@ class Evasion {
   void run(pb::FileDescriptorProto& file) {
     drop_repeated_imports(file);
     for_each_element(file, [this](auto& element, const std::string&) {
-      visit(element);
+      this->visit(element);
       return true;
     });
     for_each_element(file, [this](auto& element, const std::string&) {
@@ -150,7 +150,7 @@ class Repair {
   Digest run(pb::FileDescriptorProto& file) {
     is_proto3_ = file.syntax() == "proto3";
     for_each_element(file, [this](auto& element, const std::string&) {
-      visit(element);
+      this->visit(element);
       return true;
     });
     return lost_;

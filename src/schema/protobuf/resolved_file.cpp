@@ -22,14 +22,14 @@ std::size_t type_name_bytes(const pb::Message&) { return 0; }
 
 struct Interpreted {
   std::vector<std::string> texts;
-  Digest skipped = 0;
+  SkippedOptions skipped;
 };
 
 // Puts the options into `target`, and returns them as text.
 Result<Interpreted> interpret(RawOptions& raw, pb::Message& target, const pb::DescriptorPool& pool,
                               const std::string& scope, bool is_lenient, WalkBudget& budget) {
   const OptionTypes types(pool, *target.GetDescriptor());
-  const Result<Digest> skipped = encode_options(raw, types, scope, is_lenient, budget);
+  const Result<SkippedOptions> skipped = encode_options(raw, types, scope, is_lenient, budget);
   Result<std::vector<std::string>> texts;
   if (skipped) texts = write_options(raw.wire, types, budget);
   if (const auto excess = budget.excess()) return invalid("the reading of the file's options " + *excess);
@@ -69,7 +69,9 @@ Result<void> ResolvedFile::resolve(const BuiltFile& built, pb::FileDescriptorPro
         return false;
       }
       options_[&element] = std::move(read->texts);
-      if (read->skipped != 0) uninterpreted_ += digest_of(place_of(element, scope), read->skipped);
+      if (read->skipped.custom != 0)
+        uninterpreted_ += digest_of(place_of(element, scope), read->skipped.custom);
+      unknown_options_ += read->skipped.standard;
     } else {
       // Only a repair can have given this element an option.
       element.clear_options();

@@ -30,7 +30,8 @@ class ResolvedFile {
 
   const pb::FileDescriptorProto& proto() const { return proto_; }
   void for_each(const auto& visit) { for_each_element(proto_, visit); }
-  // Returns a digest of what a lenient parse has left out of proto().
+  // These two return digests of what a lenient parse has left out of proto(): standard options, and anything else.
+  Digest unknown_options() const { return unknown_options_; }
   Digest uninterpreted() const { return uninterpreted_; }
   // Returns each option of an element of proto() as `name = value`.
   std::span<const std::string> options_of(const pb::Message& element) const;
@@ -39,6 +40,7 @@ class ResolvedFile {
 
  private:
   pb::FileDescriptorProto proto_;
+  Digest unknown_options_ = 0;
   Digest uninterpreted_ = 0;
   std::unordered_map<const pb::Message*, std::vector<std::string>> options_;
 };

@@ -143,18 +143,13 @@ TEST_F(Copy, NormalizeIsTurnedOffForTheCopiedSubjectsAlone) {
   EXPECT_TRUE(destination.normalizes("foreign"));
 }
 
-TEST_F(Copy, AnInheritedLevelReplacesOnlyAWeakerOne) {
+TEST_F(Copy, AnInheritedLevelDoesNotReplaceASubjectsOwn) {
   source.add("a", avro_record("a"));
-  destination.add("foreign", avro_record("foreign"));
-  const std::vector<std::pair<std::string, std::string>> runs = {
-      {"NONE", "NONE"}, {"BACKWARD", "BACKWARD"},        {"FORWARD", "BACKWARD"},
-      {"FULL", "FULL"}, {"BACKWARD_TRANSITIVE", "FULL"}, {"NONE", "FULL"}};
-  for (const auto& [global, expected] : runs) {
-    source.level("", global);
-    copy();
-    EXPECT_EQ(destination.level_of("a"), expected) << global;
-  }
-  EXPECT_THAT(remarks.warnings, Contains(HasSubstr("a keeps its own level FULL")));
+  copy();
+  destination.level("a", "NONE");
+  copy();
+  EXPECT_EQ(destination.level_of("a"), "NONE");
+  EXPECT_THAT(remarks.warnings, Contains(HasSubstr("a keeps its own level NONE")));
 }
 
 TEST_F(Copy, ThePrefixOfTheDefaultContextIsRemovedFromSubjectsAndReferences) {
@@ -231,7 +226,9 @@ class Restore : public testing::Test {
     for (const std::string& key : keys) schemas.note_message(key, std::nullopt);
     for (const std::string& value : values) schemas.note_message(std::nullopt, value);
     remarks = {};
-    return restore_schemas(schemas.needed_by("orders"), api, goes_on, remarks);
+    TopicSchemas needed = schemas.needed_by("orders");
+    needed.is_for_copy = is_copy;
+    return restore_schemas(needed, api, goes_on, remarks);
   }
   Result<std::size_t> restore() { return restore_with(cluster.api()); }
   std::string refusal() {
@@ -249,6 +246,7 @@ class Restore : public testing::Test {
     keys = {framed(backup.add("Key", avro_record("key")).id())};
   }
 
+  bool is_copy = false;
   Cluster backup;
   Cluster cluster;
   std::vector<std::string> keys;
@@ -319,6 +317,21 @@ TEST_F(Restore, KeepsTheLatestVersionOfASubjectThatHasDiverged) {
   for (const std::string subject : {"orders-value", "Shared"})
     EXPECT_TRUE(cluster.resolves(backup.get("/subjects/" + subject + "/versions/2").id()));
   EXPECT_EQ(restore().value(), 0);
+}
+
+// The owner has permanently deleted two mistaken versions since the backup.
+TEST_F(Restore, ACopyBringsBackOnlyTheIdsThatItsMessagesName) {
+  cluster.add("orders-value", avro_record("1"));
+  backup.add("orders-value", avro_record("1"));
+  const SchemaId named = backup.add("orders-value", avro_record("2")).id();
+  const SchemaId unused = backup.add("orders-value", avro_record("3")).id();
+  is_copy = true;
+  EXPECT_EQ(restore().value(), 0);
+  values = {framed(named)};
+  EXPECT_EQ(restore().value(), 1);
+  EXPECT_TRUE(cluster.resolves(named));
+  EXPECT_FALSE(cluster.resolves(unused));
+  EXPECT_EQ(cluster.text("/subjects/orders-value/versions"), "[1]");
 }
 
 TEST_F(Restore, AddsImportedIdsBesideTheDerivedIdsOfTheSameSchemas) {

@@ -160,10 +160,32 @@ TEST_F(Migration, ADescriptorFindsTheVersionThatLacksItsCustomOptions) {
   EXPECT_EQ(found("readings", descriptor_with_marks(reading(R"([(marks.unit) = "K"])"))), 40403);
 }
 
-TEST_F(Migration, ADescriptorWithAChangedOptionIsANewVersion) {
+TEST_F(Migration, AChangeOfASchemaThatWasRegisteredHereIsANewVersion) {
   add("marks.proto", proto(marks));
-  add("readings", descriptor_with_marks(reading(R"([(marks.unit) = "K"])")));
-  EXPECT_EQ(add("readings", descriptor_with_marks(reading(R"([(marks.unit) = "C"])"))).version(), 2);
+  add("readings", descriptor_with_marks(reading("")));
+  const json kelvin = descriptor_with_marks(reading(R"([(marks.unit) = "K"])"));
+  EXPECT_EQ(post("/subjects/readings", kelvin).version(), 1);
+  EXPECT_EQ(add("readings", kelvin).version(), 2);
+  EXPECT_EQ(add("readings", descriptor_with_marks(reading(R"([(marks.unit) = "C"])"))).version(), 3);
+
+  json field = avro_field("note", json::array({"null", "string"}));
+  add("a", avro_record("", {field}));
+  field["default"] = "none";
+  EXPECT_EQ(post("/subjects/a/versions?normalize=true", avro_record("", {field})).version(), 2);
+}
+
+TEST_F(Migration, AMistakeInAKnownSchemaIsRefused) {
+  const auto field_with = [](const std::string& options) {
+    return proto(proto3("message M { int32 a = 1 " + options + "; }"));
+  };
+  add("registered", field_with(""));
+  import("imported", 1, field_with(""));
+  for (const char* subject : {"registered", "imported"})
+    EXPECT_EQ(found(subject, field_with("[deprecatet = true]")), 42201) << subject;
+  add("a.json", json_schema("{}"));
+  const json referring = json_schema(R"({"$ref":"a.json"})");
+  import("b", 2, with(referring, reference_to("a.json", "a.json", 1)));
+  EXPECT_EQ(found("b", referring), 42201);
 }
 
 // Java has registered the shared file with its options, and Python without them.

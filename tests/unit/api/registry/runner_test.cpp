@@ -89,6 +89,11 @@ TEST_F(Running, AfterARestartEachJobParsesOneVersionToFindARequest) {
     EXPECT_EQ(run_jobs(), jobs);
     EXPECT_EQ(missing.code(), 40403);
   }
+  // A registration has no need to parse the versions that were registered here.
+  restart({.store_bytes_max = 1 << 26});
+  const Pending added = add("a", avro_record("other"));
+  EXPECT_EQ(run_jobs(), 1);
+  EXPECT_EQ(added.version(), 11);
 }
 
 TEST_F(Running, AfterAConflictOnlyTheNewVersionIsCompared) {
