@@ -20,7 +20,7 @@ struct NeededVersion {
   VersionKey key;
   std::int32_t id = 0;
   bool is_deleted = false;
-  // Of a version in another topic's subject, the topic needs only the id.
+  // The topic needs only the id of a version in another topic's subject.
   bool is_of_topic = false;
 };
 
