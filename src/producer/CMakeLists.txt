@@ -1,8 +1,8 @@
 # Everything but main, so that the tests reach it.
 bellwether_layer(producer
   SOURCES console.cpp numbered_source.cpp options.cpp producer.cpp stall_watch.cpp statistics.cpp
-          files/archives.cpp files/candidate.cpp files/catalogue.cpp files/catalogue_arrivals.cpp
-          files/catalogue_facts.cpp files/content.cpp files/data_end.cpp files/identity.cpp
+          files/archives.cpp files/arrivals.cpp files/candidate.cpp files/catalogue.cpp files/content.cpp files/data_end.cpp
+          files/evidence.cpp files/examiner.cpp files/fact_finder.cpp files/file_table.cpp files/identity.cpp
           files/file_reports.cpp files/file_source.cpp files/file_syncer.cpp files/former_files.cpp
           files/group_reader.cpp files/lister.cpp files/patterns.cpp files/posix_file_system.cpp
           files/rotated_names.cpp files/shipper.cpp files/state.cpp files/state_file.cpp files/state_writer.cpp

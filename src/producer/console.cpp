@@ -33,6 +33,8 @@ void Console::recovered(const std::string& line) {
   write_above_progress(journal::Priority::info, "bellwether-producer: " + line);
 }
 
+void Console::debug(const std::string& line) { write_above_progress(journal::Priority::debug, line); }
+
 void Console::progress(const std::string& line) {
   if (!shows_progress_) return;
   std::fprintf(stderr, "%s%s", erase_line, line.c_str());

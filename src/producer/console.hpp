@@ -19,6 +19,8 @@ class Console {
   void error(const std::string& line);  // always
   // Reports that an error is over, also if the console is quiet.
   void recovered(const std::string& line);
+  // Writes a line of --debug, also if the console is quiet.
+  void debug(const std::string& line);
   void progress(const std::string& line);
   bool shows_progress() const { return shows_progress_; }
 

@@ -133,7 +133,11 @@ std::vector<Flag> define_files(Options& options) {
            .value = "NAME",
            .help = "the machine name in that prefix (default: the host name)",
            .reader = into_machine(options.machine),
-           .needs = "--with-origin"}};
+           .needs = "--with-origin"},
+          {.names = "--debug",
+           .help = "print what is done with each new file, and by which rule",
+           .reader = settings::into_switch(options.debug),
+           .needs = "--file"}};
 }
 
 std::vector<Flag> define_output(Options& options) {
@@ -157,7 +161,7 @@ settings::Command define(Options& options) {
       .version = std::string("bellwether-producer ") + version_with_commit(),
       .sections = {{"Log shipping",
                     {"--stdin", "--file", "--state", "--from-end", "--until-end", "--with-origin",
-                     "--machine", "--stop-timeout"}},
+                     "--machine", "--debug", "--stop-timeout"}},
                    {"Numbered test messages", {"--interval", "--size", "--message"}}}};
   for (const auto& flags :
        {define_cluster(options), define_messages(options), define_files(options), define_output(options)})

@@ -30,6 +30,7 @@ struct Options {
   std::chrono::milliseconds stop_timeout = std::chrono::seconds(5);
   bool at_least_once = false;
   bool quiet = false;
+  bool debug = false;
   bool json = false;
 };
 

@@ -70,6 +70,7 @@ std::shared_ptr<client::Appender> Producer::make_appender() {
 std::unique_ptr<client::Source> Producer::make_source(std::unique_ptr<files::FileSource> files) {
   if (files) {
     files->attach(io_, *appender_, [this](const std::string& text) { console_.error(text); });
+    if (options_.debug) files->debug_to([this](const std::string& text) { console_.debug(text); });
     return files;
   }
   if (options_.from_stdin)

@@ -45,25 +45,29 @@ Result<Overlap> Candidate::compare_with_lost(const FileRecord& record, const std
   Overlap overlap;
   if (content.head.bytes == 0 || beginning_.empty()) return overlap;
   // The fingerprint of the head can cover more bytes than this file has.
-  overlap.has_head =
+  const bool begins_alike =
       has_head(beginning_, content.head) || (beginning_.size() < content.head.bytes &&
                                              (beginning.empty() ? was_contained : agrees_with(beginning)));
-  if (!overlap.has_head) return overlap;
-  const Result<bool> has_end =
-      info_.size >= content.place && has_fingerprint(record.seen()) ? has_tail(*file_, content) : false;
-  if (!has_end) return tl::unexpected(has_end.error());
-  if (*has_end) overlap.shared_bytes = content.place;
-  if (const Content seen = record.seen(); info_.size >= seen.place) {
-    const Result<bool> has_seen = has_tail(*file_, seen);
-    if (!has_seen) return tl::unexpected(has_seen.error());
-    overlap.end = *has_seen && *has_end ? Overlap::End::same : Overlap::End::differs;
+  if (!begins_alike) return overlap;
+  const Content seen = record.seen();
+  const Result<bool> has_position =
+      info_.size >= content.place && has_fingerprint(seen) ? has_tail(*file_, content) : false;
+  if (!has_position) return tl::unexpected(has_position.error());
+  if (!*has_position) {
+    const bool is_shorter = data_bytes_ < content.place;
+    overlap.relation = is_shorter ? Relation::prefix : Relation::header;
+    overlap.is_contained = is_shorter && (was_contained || data_bytes_ <= beginning.size());
+    return overlap;
   }
-  if (data_bytes_ > content.place) return overlap;
-  const bool is_shorter = data_bytes_ < content.place;
-  overlap.is_contained = (*has_end && content.tail.bytes > 0) ||
-                         (is_shorter && (was_contained || data_bytes_ <= beginning.size()));
-  overlap.is_shorter = is_shorter && !overlap.is_contained;
-  return overlap;
+  overlap.shared_bytes = content.place;
+  overlap.is_contained = data_bytes_ <= content.place && content.tail.bytes > 0;
+  overlap.relation = Relation::prefix;
+  if (info_.size < seen.place) return overlap;
+  return has_tail(*file_, seen).map([&](bool has_seen) {
+    const Relation whole = data_bytes_ == seen.place ? Relation::same : Relation::longer;
+    overlap.relation = has_seen ? whole : Relation::header;
+    return overlap;
+  });
 }
 
 Result<Overlap> Candidate::compare_with_open(const Followed& known, const OpenFile& original) const {
@@ -72,13 +76,13 @@ Result<Overlap> Candidate::compare_with_open(const Followed& known, const OpenFi
     return fits(original, whole);
   });
   if (!is_contained) return tl::unexpected(is_contained.error());
-  if (*is_contained) return Overlap{.has_head = true, .shared_bytes = {}, .end = {}, .is_contained = true};
+  if (*is_contained) return Overlap{.relation = Relation::prefix, .is_contained = true};
   const Result<bool> is_unchanged = fits(original, known.examined);
   if (!is_unchanged) return tl::unexpected(is_unchanged.error());
   if (!*is_unchanged) return failure(std::errc::illegal_byte_sequence, "it was rewritten");
   Overlap overlap;
-  overlap.has_head = content.head.bytes > 0 && has_head(beginning_, content.head);
-  if (!overlap.has_head) return overlap;
+  if (content.head.bytes == 0 || !has_head(beginning_, content.head)) return overlap;
+  overlap.relation = Relation::header;
   // A truncation goes unnoticed if the log had only its header, and the logger writes that again. The copy then
   // has what the previous look has seen, but not what this one has.
   for (const Content& part : {known.examined, known.record.seen()}) {
@@ -86,7 +90,7 @@ Result<Overlap> Candidate::compare_with_open(const Followed& known, const OpenFi
     if (!has_part) return tl::unexpected(has_part.error());
     if (!*has_part) continue;
     overlap.shared_bytes = part.place;
-    overlap.end = Overlap::End::same;
+    overlap.relation = data_bytes_ == known.record.seen().place ? Relation::same : Relation::longer;
     break;
   }
   return overlap;

@@ -26,7 +26,13 @@ struct Skipped {
 
 class FileReports {
  public:
-  explicit FileReports(Say say) : say_(std::move(say)) {}
+  // `debug` may be empty.
+  FileReports(Say say, Say debug) : say_(std::move(say)), debug_(std::move(debug)) {}
+
+  void say(const std::string& text) const { say_(text); }
+  void debug(const std::string& text) const {
+    if (debug_) debug_(text);
+  }
 
   // Reports a problem with a file once. An empty text means that the problem is over.
   void on_problem(const std::string& path, const std::string& problem);
@@ -49,6 +55,7 @@ class FileReports {
   };
 
   Say say_;
+  Say debug_;
   // The keys are paths.
   std::map<std::string, std::string> problems_;
   std::map<std::pair<FileId, std::uint32_t>, Notice> skipped_;

@@ -112,6 +112,12 @@ void FileSource::attach(asio::io_context& io, client::Appender& appender, Catalo
   say_ = std::move(say);
 }
 
+void FileSource::debug_to(Catalogue::Say debug) {
+  options_.files.debug = [this, debug = std::move(debug)](const std::string& text) {
+    post([debug, text] { debug(text); });
+  };
+}
+
 std::optional<client::FormerProducer> FileSource::former() const {
   if (state_.producer == no_producer) return std::nullopt;
   client::FormerProducer former;

@@ -37,6 +37,8 @@ class FileSource : public client::Source, private Outlet {
   void on_acknowledged(const client::Acknowledgement& acknowledgement);
   // Whom `say` tells what happens to files; called on the thread of the io_context.
   void attach(asio::io_context& io, client::Appender& appender, Catalogue::Say say);
+  // `debug` gets each verdict on a file, on the same thread. This call must precede start().
+  void debug_to(Catalogue::Say debug);
 
   std::string describe_start() const;  // where it goes on
   std::string describe_doubt()

@@ -26,6 +26,14 @@ inline bool is_current_by_name(const FileRecord& record) {
   return record.path == record.log || (record.is_live && !record.is_ignored && is_at_own_path(record));
 }
 
+// Describes the look that is in progress, or else the last one.
+struct Look {
+  TimePoint now;
+  std::uint64_t number = 0;
+  // The producer is stopping, so the look postpones nothing.
+  bool is_last = false;
+};
+
 struct Followed {
   FileRecord record;
   // Null: closed, because there is nothing to read, or because it cannot be opened.

@@ -1,131 +1,66 @@
-// producer/files/identity.hpp: decides what a file is (docs/shippers.md, "Rotation"). Four rules produce each verdict:
-// 1. A file is its inode and birth time. Without birth times, its content stands in.
-// 2. An unknown file continues the record whose head and tail it has. A match of less than 1 KiB can be chance, so
-//    it counts only where a copy of that record is expected.
-// 3. Otherwise the file starts at zero. Its name chooses the log, and with that the origin, partition and order.
-// 4. A file that takes the name of a finished rotation or of an archive is skipped until it grows.
+// producer/files/identity.hpp: decides what a file is. A known file is recognized by its inode and birth time. An
+// unknown one gets its verdict from the first rule of classify() that applies. docs/internals/producer.md has the same
+// rules in the same order.
+//
+// When a history fails, change a rule or the manual's list of what is undecidable. Do not add a fact for one history.
 // Threads: any; no state and no I/O.
 #pragma once
 
-#include <chrono>
+#include <algorithm>
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
-#include <vector>
+#include <string_view>
+#include <utility>
 
+#include "producer/files/facts.hpp"
 #include "producer/files/file_system.hpp"
 #include "producer/files/state.hpp"
 
 namespace bellwether::producer::files {
-
-// A writer may go on for a while in a file that was renamed. After so long without a new byte the file counts as complete.
-constexpr std::chrono::seconds complete_after{10};
 
 enum class Inode { same, other, same_if_content_fits };
 
 // The device is not compared, because it may have another number after a restart of the machine.
 Inode compare_inodes(const FileRecord& record, const FileInfo& info);
 
-// Describes what an unknown file has in common with one record.
-struct Overlap {
-  // The file begins with the record's head.
-  bool has_head = false;
-  // The file also has the record's tail, which ends at this offset.
-  std::optional<std::uint64_t> shared_bytes;
-  // The file reaches the end of the data that was seen in the record's file, and has the same bytes there or others.
-  enum class End { not_reached, same, differs };
-  End end = End::not_reached;
-  // Every byte of the file is known to be in the record's file.
-  bool is_contained = false;
-  // The file has the head and ends before the tail, and nothing is left to compare its end with.
-  bool is_shorter = false;
-};
+// The rules are tried in this order.
+constexpr auto rule_names = std::to_array<std::string_view>({"old-matched",
+                                                             "old-unmatched",
+                                                             "replaced",
+                                                             "copytruncate",
+                                                             "renamecopy",
+                                                             "renamecopy-unfinished",
+                                                             "copy-at-log-name",
+                                                             "log-being-unpacked",
+                                                             "log-unpacked",
+                                                             "new-log",
+                                                             "copy",
+                                                             "copy-being-unpacked",
+                                                             "copy-unpacked",
+                                                             "still-skipped",
+                                                             "short-copy",
+                                                             "grown-by-unpacking",
+                                                             "grown-beside-archive",
+                                                             "being-unpacked",
+                                                             "former-name",
+                                                             "before-link",
+                                                             "may-become-copy",
+                                                             "longer-copy",
+                                                             "missed-rotation",
+                                                             "behind-link",
+                                                             "own-log",
+                                                             "grown",
+                                                             "possible-rotation",
+                                                             "stray"});
 
-struct Match : Overlap {
-  // Tells what has become of the record's own file.
-  enum class Source {
-    // The file has the name that its logger writes to.
-    written,
-    rotated,
-    // The file has lost the record's content, or has lost its name, and no other file continues the record yet.
-    truncated,
-    missing,
-    // The record has moved from a truncated file to its copy in this look.
-    copied,
-    former,
-  };
-  Source source = Source::written;
-  std::uint32_t key = 0;
-  bool has_full_head = false;
-  // The data of the record's file ended here at the last look.
-  std::uint64_t size = 0;
-  // The unknown file is named like a rotation of the record's log.
-  bool is_namesake = false;
-  // The record's file had the very name that the unknown file has.
-  bool had_name = false;
-  // The record's file still had the name under which it may be a log of its own.
-  bool is_at_own_path = false;
-  // The record's file was last seen as the log itself, and with lines that are not shipped.
-  bool was_log = false;
-  bool is_unfinished = false;
-  // An earlier look has found the unknown file to be a copy of the record's file.
-  bool was_contained = false;
-  // The record's file is truncated, but still has the head and the tail.
-  bool keeps_position = false;
-  // The record's file is open, and may still give lines.
-  bool is_open = false;
-};
-
-struct Facts {
-  enum class Name {
-    // A logger writes to this name.
-    log,
-    // Only a rotation or a copy is named like app.log.1.
-    rotation,
-    // A name such as app.1.log that a pattern matches may also be that of another log.
-    ambiguous,
-  };
-  Name name = Name::log;
-  bool is_matched = true;
-  // The name has a date, so no later rotation gets it again.
-  bool is_dated = false;
-  std::uint64_t data_bytes = 0;
-  std::vector<Match> matches{};
-
-  // The log has no records yet, and this tells why.
-  enum class FirstLook { no, of_pattern, of_new_log };
-  FirstLook first_look = FirstLook::no;
-  // The log may have had lines that no record describes: it was replaced, truncated, missing or empty.
-  bool may_have_rotated = false;
-  // These two leave a rotation possible, though unlikely. The log was empty and is older than the file, or a new
-  // file with the same content has continued the log in this look.
-  bool is_beside_empty_log = false;
-  bool is_log_continued = false;
-  // The file's last change lies before its birth, as gunzip and `cp -p` leave it.
-  bool is_backdated = false;
-  // The file is a rotation of a rotated file, as worker.1.log.1 is.
-  bool is_second_rotation = false;
-  // The file was born before the one that has the log's name, so it is no copy that was made after that rotation.
-  bool predates_log = false;
-  // The log is a link that moves from one of its rotations to the next.
-  bool is_behind_link = false;
-  bool is_older_than_all_shipped = false;
-
-  // A finished rotation had this name, and is gone.
-  bool replaces_rotation = false;
-  // The file begins or ends like one that had its name.
-  bool resembles_predecessor = false;
-  // This is about the file's name with an ending such as .gz. A new archive has come since the previous look.
-  enum class Archive { none, is_new, is_known, was_removed };
-  Archive archive = Archive::none;
-
-  // This is set if an earlier verdict has skipped the file.
-  std::optional<SkipReason> skipped_as{};
-  bool was_skipped_after_rotation = false;
-  bool has_grown = false;
-  // These are the times since the file began to wait for a verdict, and since its last change.
-  std::chrono::nanoseconds waiting_for{};
-  std::chrono::nanoseconds quiet_for{};
+// A name that rule_names lacks does not compile.
+struct Rule {
+  consteval Rule(const char* text) : name(text) {
+    if (!std::ranges::contains(rule_names, name)) std::unreachable();
+  }
+  std::string_view name;
 };
 
 struct Verdict {
@@ -141,9 +76,10 @@ struct Verdict {
     // A later look decides, and nothing else of the log is read or decided until then.
     hold_log,
   };
+  Rule rule;
   Kind kind = Kind::wait;
-  // This is the index in Facts::matches of the record that has led to the verdict.
-  std::optional<std::size_t> match{};
+  // This element of Facts::matches has led to the verdict.
+  const Match* match = nullptr;
   std::uint64_t from = 0;
   SkipReason reason = SkipReason::unknown;
   // The verdict leaves out bytes that may never have been shipped, so the producer names the file.

@@ -37,6 +37,16 @@ bool is_link_to_rotation(const std::string& path, const Log& log) {
          std::ranges::count(names_before_rotation(name_of(log.resolved)), name_of(path)) > 0;
 }
 
+Lister::Lister(FileSystem& files, std::vector<std::string> patterns, std::vector<std::string> known_patterns,
+               FileReports& reports, Archives& archives)
+    : files_(files),
+      patterns_(std::move(patterns)),
+      known_patterns_(std::move(known_patterns)),
+      reports_(reports),
+      archives_(archives) {
+  std::ranges::sort(known_patterns_);
+}
+
 std::vector<std::string> Lister::find_new_logs(const FollowedLogs& logs) {
   std::set<std::string> found;
   left_out_.clear();
@@ -62,11 +72,29 @@ std::vector<std::string> Lister::find_new_logs(const FollowedLogs& logs) {
   return {found.begin(), found.end()};
 }
 
+Log& Lister::add_log(FollowedLogs& logs, const std::string& path) const {
+  Log& log = logs[path];
+  log.path = path;
+  // What a known pattern names anew has come since the last look.
+  log.was_looked_at = std::ranges::binary_search(known_patterns_, path);
+  log.is_named = std::ranges::contains(patterns_, path);
+  return log;
+}
+
+bool Lister::learn_patterns() {
+  if (std::exchange(knows_patterns_, true)) return false;
+  std::set<std::string> all(known_patterns_.begin(), known_patterns_.end());
+  all.insert(patterns_.begin(), patterns_.end());
+  const bool has_new = all.size() > known_patterns_.size();
+  known_patterns_.assign(all.begin(), all.end());
+  return has_new;
+}
+
 // A folder may well be empty for a while, so this is no failure. But the pattern may also be misspelt.
 void Lister::say_unmatched(const std::string& pattern) {
   const bool has_braces = pattern.find('{') != std::string::npos;
-  say_(pattern + " matches no file at present" +
-       (has_braces ? "; braces are not expanded, so give each alternative a --file of its own" : ""));
+  reports_.say(pattern + " matches no file at present" +
+               (has_braces ? "; braces are not expanded, so give each alternative a --file of its own" : ""));
 }
 
 std::vector<Skipped> Lister::unlisted(const FollowedLogs& logs) {
@@ -201,6 +229,35 @@ std::string Lister::matching_path(const std::string& path, const Seen& seen) {
   if (beside == seen.path || !is_named_by(patterns_, beside)) return {};
   const Result<FileInfo> info = files_.info(beside);
   return info && info->id == seen.info.id ? beside : std::string();
+}
+
+std::string Lister::path_as_other_log(const Log& log, const Seen& seen) {
+  if (!has_same_extension(seen.path, log.path) && !is_link_to_rotation(log.path, log)) return {};
+  return matching_path(log.path, seen);
+}
+
+Skipped Lister::describe_skipped(const Log& log, const FileRecord& record, const Seen& seen) {
+  std::string reason;
+  switch (record.skip_reason) {
+    case SkipReason::unknown:
+      reason = "an earlier release has taken it for a copy or an old rotation of " + log.path;
+      break;
+    case SkipReason::older:
+      reason = "it is older than the shipped files of " + log.path;
+      break;
+    case SkipReason::copy:
+      reason = "it is taken for a copy of " + log.path;
+      break;
+    case SkipReason::replacement:
+      reason = "it has the name of an archive or of a finished rotation of " + log.path;
+      break;
+    case SkipReason::stray:
+      reason = "it has appeared without a rotation of " + log.path;
+      break;
+  }
+  if (!path_as_other_log(log, seen).empty()) reason += "; it is shipped if it gets new lines";
+  const std::string matching = matching_path(log.path, seen);
+  return {record.id, matching.empty() ? seen.path : matching, reason, record.key};
 }
 
 }  // namespace bellwether::producer::files

@@ -23,13 +23,15 @@ bool is_link_to_rotation(const std::string& path, const Log& log);
 
 class Lister {
  public:
-  Lister(FileSystem& files, std::vector<std::string> patterns, FileReports& reports, Archives& archives,
-         Say say)
-      : files_(files),
-        patterns_(std::move(patterns)),
-        reports_(reports),
-        archives_(archives),
-        say_(std::move(say)) {}
+  // `known_patterns` are those of earlier runs.
+  Lister(FileSystem& files, std::vector<std::string> patterns, std::vector<std::string> known_patterns,
+         FileReports& reports, Archives& archives);
+
+  const std::vector<std::string>& known_patterns() const { return known_patterns_; }
+  // Adds this run's patterns to the known ones, after the first look. Returns true if one of them is new.
+  bool learn_patterns();
+  bool is_new_to_patterns(const Log& log) const { return !is_named_by(known_patterns_, log.path); }
+  Log& add_log(FollowedLogs& logs, const std::string& path) const;
 
   // Returns the matching paths that are no logs yet, without compressed files and rotations of other logs.
   std::vector<std::string> find_new_logs(const FollowedLogs& logs);
@@ -44,6 +46,9 @@ class Lister {
 
   // Returns the path by which a pattern matches a rotated file of the log at `path`, or an empty text.
   std::string matching_path(const std::string& path, const Seen& seen);
+  // Returns the matching path of a file whose name does not prove that it is a rotation, or else an empty text.
+  std::string path_as_other_log(const Log& log, const Seen& seen);
+  Skipped describe_skipped(const Log& log, const FileRecord& record, const Seen& seen);
 
  private:
   struct RotatedName {
@@ -61,13 +66,15 @@ class Lister {
 
   FileSystem& files_;
   std::vector<std::string> patterns_;
+  // These are sorted.
+  std::vector<std::string> known_patterns_;
   FileReports& reports_;
   Archives& archives_;
-  Say say_;
   std::vector<std::string> left_out_;
   // This holds the folders that the present listing has read.
   std::map<std::string, RotatedNames> rotated_names_;
   bool has_looked_ = false;
+  bool knows_patterns_ = false;
 };
 
 }  // namespace bellwether::producer::files

@@ -1,5 +1,4 @@
-// The verdicts on unknown files. The first tests are the rows of the table under "Rotation or another log" in
-// docs/internals/producer.md.
+// The verdicts on unknown files, for facts that a test sets. rules_test.cpp has a history for each rule.
 #include "producer/files/identity.hpp"
 
 #include <gtest/gtest.h>
@@ -25,17 +24,18 @@ Facts beside_log(std::uint64_t data_bytes = 5000) {
 Match sharing(Source source, std::uint64_t bytes) {
   Match match;
   match.source = source;
-  match.has_head = match.is_namesake = match.was_log = true;
+  match.is_namesake = match.was_log = true;
   match.has_full_head = bytes >= head_bytes_max;
   match.shared_bytes = match.size = bytes;
-  match.end = Match::End::same;
+  match.relation = Relation::longer;
   return match;
 }
 
 Match containing(Source source) {
   Match match;
   match.source = source;
-  match.has_head = match.is_namesake = match.is_contained = true;
+  match.relation = Relation::prefix;
+  match.is_namesake = match.is_contained = true;
   return match;
 }
 
@@ -123,7 +123,7 @@ TEST(FileIdentity, ACopyContinuesALostLogHoweverShort) {
     Facts facts = beside_log(20);
     facts.matches = {sharing(source, 10)};
     EXPECT_EQ(classify(facts).kind, Kind::continue_record);
-    facts.matches.front().end = Match::End::differs;
+    facts.matches.front().relation = Relation::header;
     EXPECT_EQ(classify(facts).kind, Kind::ship_as_own_log);
   }
 }

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <fstream>
 #include <unordered_map>
 
 #include "logger.hpp"
@@ -330,11 +331,19 @@ std::optional<std::uint64_t> number_from(const char* variable) {
   return std::strtoull(text, nullptr, 10);
 }
 
+// Each landing runs other histories, and all of its commits run the same ones.
+std::uint64_t first_seed_of_landing() {
+  std::uint64_t landing = 0;
+  std::ifstream(".ci/landing") >> landing;
+  return landing * 100'000 + 1;
+}
+
 TEST(ShippingOfFiles, StoresEachLineOnceOrNamesItsFile) {
   // BELLWETHER_SEED is the first seed, and BELLWETHER_SEEDS is the number of histories.
   const std::optional<std::uint64_t> first = number_from("BELLWETHER_SEED");
   const std::uint64_t count = number_from("BELLWETHER_SEEDS").value_or(first ? 1 : 100);
-  for (std::uint64_t seed = first.value_or(1); seed < first.value_or(1) + count; ++seed) {
+  const std::uint64_t begin = first.value_or(first_seed_of_landing());
+  for (std::uint64_t seed = begin; seed < begin + count; ++seed) {
     SCOPED_TRACE("BELLWETHER_SEED=" + std::to_string(seed));
     History history(seed);
     history.run(150);

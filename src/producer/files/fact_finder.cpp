@@ -1,7 +1,7 @@
-// The part of the catalogue that gathers the facts by which classify() judges an unknown file.
+#include "producer/files/fact_finder.hpp"
+
 #include <algorithm>
 
-#include "producer/files/catalogue.hpp"
 #include "producer/files/rotated_names.hpp"
 
 namespace bellwether::producer::files {
@@ -108,21 +108,15 @@ void add_facts_of_log(const Log& log, const Seen& seen, bool is_of_live_log, Fac
 
 }  // namespace
 
-bool Catalogue::may_have_rotated(const Log& log, const Seen& seen) {
+bool may_have_rotated(const Log& log, const Seen& seen) {
   Facts facts;
   add_facts_of_log(log, seen, false, facts);
   return facts.may_have_rotated && log.was_looked_at;
 }
 
-// Returns the matching path of a file whose name does not prove that it is a rotation, or else an empty text.
-std::string Catalogue::path_as_other_log(const Log& log, const Seen& seen) {
-  if (!has_same_extension(seen.path, log.path) && !is_link_to_rotation(log.path, log)) return {};
-  return lister_.matching_path(log.path, seen);
-}
-
 // A file that was taken for a rotation may turn out to be a log itself. Returns a record of the log of that
 // kind to which an unknown file belongs, or null.
-const FileRecord* Catalogue::live_log_at(const Log& log, const Seen& seen) const {
+const FileRecord* FactFinder::live_log_at(const Log& log, const Seen& seen) const {
   const std::string& path = seen.rotated_from.empty() ? seen.path : seen.rotated_from;
   const bool has_rotations =
       archives_.has_rotation_of(path) ||
@@ -136,29 +130,20 @@ const FileRecord* Catalogue::live_log_at(const Log& log, const Seen& seen) const
   for (const auto& each : log.files) {
     if (is_it(each->record)) return &each->record;
   }
-  const auto former = std::ranges::find_if(former_.records(), is_it);
-  return former == former_.records().end() ? nullptr : &*former;
+  const auto former = std::ranges::find_if(table_.former().records(), is_it);
+  return former == table_.former().records().end() ? nullptr : &*former;
 }
 
-// Returns the logs of which a file in the folder of `log` is named like a rotation.
-std::vector<Log*> Catalogue::logs_above(const Log& log, const std::string& path) {
-  std::vector<Log*> found;
-  for (const std::string& name : names_before_rotation(name_of(path))) {
-    const auto other = logs_.find(in_folder(folder_of(log.path), name));
-    if (other != logs_.end()) found.push_back(&other->second);
-  }
-  return found;
-}
-
-Result<Facts> Catalogue::facts_of(Log& log, Arrival& arrival, const Candidate& candidate, Scope scope) {
+Result<Facts> FactFinder::facts_of(Log& log, Arrival& arrival, const Candidate& candidate, Scope scope) {
   const Seen seen{arrival.seen.path, candidate.info(), arrival.seen.rotated_from};
   Facts facts;
   facts.data_bytes = candidate.data_bytes();
   if (!log.was_looked_at)
-    facts.first_look = is_new_to_patterns(log) ? Facts::FirstLook::of_pattern : Facts::FirstLook::of_new_log;
+    facts.first_look =
+        lister_.is_new_to_patterns(log) ? Facts::FirstLook::of_pattern : Facts::FirstLook::of_new_log;
   facts.archive = archives_.find(arrival.is_current ? log.resolved : seen.path);
   if (!arrival.is_current) {
-    arrival.own_path = path_as_other_log(log, seen);
+    arrival.own_path = lister_.path_as_other_log(log, seen);
     facts.name = arrival.own_path.empty() ? Facts::Name::rotation : Facts::Name::ambiguous;
     facts.is_matched = !lister_.matching_path(log.path, seen).empty();
     facts.is_second_rotation = !seen.rotated_from.empty();
@@ -184,14 +169,15 @@ Result<Facts> Catalogue::facts_of(Log& log, Arrival& arrival, const Candidate& c
   if (undecided != log.undecided.end() && undecided->second.info.born_ns == seen.info.born_ns) {
     const Undecided& file = undecided->second;
     facts.may_have_rotated = file.may_have_rotated.value_or(facts.may_have_rotated);
-    facts.waiting_for = now_ - file.since;
-    if (file.info == seen.info) facts.quiet_for = now_ - file.unchanged_since;
+    facts.waiting_for = look_.now - file.since;
+    if (file.info == seen.info) facts.quiet_for = look_.now - file.unchanged_since;
   }
   // A stop ships what the logs have at that moment.
-  if (is_last_look_ && arrival.is_current) facts.quiet_for = complete_after;
+  if (look_.is_last && arrival.is_current) facts.quiet_for = complete_after;
   std::vector<Log*> related;
   // The user may name a file that is a copy of another log.
-  if (!arrival.is_current || (!log.is_named && log.was_looked_at)) related = logs_above(log, seen.path);
+  if (!arrival.is_current || (!log.is_named && log.was_looked_at))
+    related = table_.logs_above(log, seen.path);
   if (std::ranges::find(related, &log) == related.end()) related.push_back(&log);
   for (Log* each : related) {
     if (const auto added = add_matches(*each, arrival, candidate, scope, facts); !added)
@@ -201,8 +187,8 @@ Result<Facts> Catalogue::facts_of(Log& log, Arrival& arrival, const Candidate& c
   return add_former_matches(log, arrival, candidate, scope, facts).map([&] { return facts; });
 }
 
-Result<void> Catalogue::add_matches(Log& log, const Arrival& arrival, const Candidate& candidate, Scope scope,
-                                    Facts& facts) {
+Result<void> FactFinder::add_matches(Log& log, const Arrival& arrival, const Candidate& candidate,
+                                     Scope scope, Facts& facts) {
   for (const auto& each : log.files) {
     const FileRecord& record = each->record;
     if (each->is_gone || record.is_ignored || (scope == Scope::lost_records && !each->is_lost())) continue;
@@ -214,15 +200,15 @@ Result<void> Catalogue::add_matches(Log& log, const Arrival& arrival, const Cand
         (!facts.has_grown || (each->is_displaced && arrival.skipped->record.content.place >= head_bytes_max));
     const Result<Overlap> overlap = compare(candidate, *each, was_contained);
     if (!overlap) return tl::unexpected(overlap.error());
-    if (!overlap->has_head) continue;
+    if (overlap->relation == Relation::none) continue;
     Match& match = facts.matches.emplace_back(match_of(*overlap, record, arrival.seen, log.resolved));
-    match.is_open = each->is_in_use(now_);
+    match.is_open = each->is_in_use(look_.now);
     match.was_contained = was_contained;
     if (arrival.is_current && has_been_replaced(record, log)) match.had_name = false;
     match.keeps_position = each->keeps_position;
     if (each->is_lost()) {
       match.source = each->is_displaced ? Source::truncated : Source::missing;
-    } else if (each->copied_in == looks_) {
+    } else if (each->copied_in == look_.number) {
       match.source = Source::copied;
     } else {
       match.source = is_at_log(*each, log) || is_current_by_name(record) ? Source::written : Source::rotated;
@@ -232,14 +218,14 @@ Result<void> Catalogue::add_matches(Log& log, const Arrival& arrival, const Cand
 }
 
 // Errors: illegal_byte_sequence, the record's file has changed since this look has examined it.
-Result<Overlap> Catalogue::compare(const Candidate& candidate, Followed& known, bool was_contained) {
+Result<Overlap> FactFinder::compare(const Candidate& candidate, Followed& known, bool was_contained) {
   const auto by_record = [&] {
     return candidate.compare_with_lost(known.record, known.beginning, was_contained);
   };
   if (known.is_displaced || (!known.is_listed && !known.file)) return by_record();
   std::unique_ptr<OpenFile> reopened;
   if (!known.file) {
-    auto file = open_same(known.record.path, known.record);
+    auto file = open_same(files_, known.record.path, known.record);
     if (!file && !is_missing(file.error())) return by_record();
     known.is_stale = known.is_stale || !file;
     if (!file) return failure(std::errc::illegal_byte_sequence, "it was renamed");
@@ -250,28 +236,28 @@ Result<Overlap> Catalogue::compare(const Candidate& candidate, Followed& known, 
   if (!overlap || known.is_listed) return overlap;
   // A missing file that is still open can also be continued by the new one.
   return by_record().map([&](Overlap lost) {
-    lost.has_head = lost.has_head || overlap->has_head;
     lost.is_contained = overlap->is_contained;
-    lost.is_shorter = false;
     const std::uint64_t shared =
         overlap->is_contained ? candidate.data_bytes() : overlap->shared_bytes.value_or(0);
-    if (lost.end == Overlap::End::same && shared < known.examined.place) lost.end = Overlap::End::not_reached;
+    if (lost.has_all() && shared >= known.examined.place) return lost;
+    if (lost.relation != Relation::none || overlap->relation != Relation::none)
+      lost.relation = lost.is_contained ? Relation::prefix : Relation::header;
     return lost;
   });
 }
 
-Result<void> Catalogue::add_former_matches(const Log& log, const Arrival& arrival, const Candidate& candidate,
-                                           Scope scope, Facts& facts) {
-  for (const FileRecord& record : former_.records()) {
+Result<void> FactFinder::add_former_matches(const Log& log, const Arrival& arrival,
+                                            const Candidate& candidate, Scope scope, Facts& facts) {
+  for (const FileRecord& record : table_.former().records()) {
     const bool had_name = record.path == arrival.seen.path || record.path == arrival.own_path;
     if (had_name) add_predecessor(record, candidate, facts);
     if (scope == Scope::lost_records) continue;
     if (!had_name && (record.is_ignored || record.log != log.path)) continue;
     Result<Overlap> overlap = candidate.compare_with_lost(record);
     if (!overlap) return tl::unexpected(overlap.error());
-    if (!overlap->has_head) continue;
+    if (overlap->relation == Relation::none) continue;
     // Nothing of an ignored file was shipped, so it only shows that the new file is its edit.
-    if (record.is_ignored) overlap = Overlap{.has_head = true, .shared_bytes = {}};
+    if (record.is_ignored) overlap = Overlap{.relation = Relation::header};
     facts.matches.emplace_back(match_of(*overlap, record, arrival.seen, log.resolved)).source =
         Source::former;
   }

@@ -1,9 +1,9 @@
-// The part of the catalogue that gets a verdict on each unknown file, and carries it out.
+#include "producer/files/arrivals.hpp"
+
 #include <algorithm>
 #include <utility>
 
 #include "base/assert.hpp"
-#include "producer/files/catalogue.hpp"
 #include "producer/files/rotated_names.hpp"
 
 namespace bellwether::producer::files {
@@ -33,51 +33,21 @@ void put_before_own_log(Log& log, const Followed& rotation) {
 
 }  // namespace
 
-// ---- files that return
-
-bool Catalogue::resume_former_files() {
-  bool has_resumed = false;
-  for (const auto& [id, seen] : seen_) {
-    if (!claims_.contains(id) && resume(*seen)) has_resumed = true;
-  }
-  return has_resumed;
-}
-
-bool Catalogue::resume(const Seen& seen) {
-  for (const FileRecord* former : former_.with_inode(seen.info.id.inode)) {
-    if (former->is_ignored && logs_.contains(seen.path)) continue;
-    if (!is_same_file(*former, seen) || !is_named_by(options_.patterns, former->log)) continue;
-    auto each = std::make_unique<Followed>();
-    each->record = *former;
-    each->record.id = seen.info.id;
-    each->is_current = is_current_by_name(*former);
-    each->info.modified_ns = seen.info.modified_ns;
-    former_.erase(each->record.key);
-    Log& log = log_at(each->record.log);
-    log.was_looked_at = true;
-    erase_files(log, [&](const Followed& gone) { return gone.record.key == each->record.key; });
-    claim(*each);
-    insert_by_age(log, std::move(each));
-    has_changed_ = true;
-    return true;
-  }
-  return false;
-}
-
 // ---- settling a log
 
 // A lost record gets its new file first, because the other files are compared with that. A log goes before those
 // that are named like its rotations, because their new files may be its copies.
-std::vector<Log*> Catalogue::settle(std::vector<Log*> logs) {
+std::vector<Log*> Arrivals::settle(std::vector<Log*> logs) {
   std::multimap<std::size_t, Log*> with_arrivals;
   for (Log* log : logs) {
     log->is_settled = !has_stale_file(*log);
     if (!log->is_settled) continue;
     for (const auto& each : log->files) {
-      if (each->record.is_ignored && !each->is_gone && !each->is_listed) retire(*each, Fate::missing);
+      if (each->record.is_ignored && !each->is_gone && !each->is_listed)
+        table_.retire(*each, FileTable::Fate::missing);
     }
     if (!arrivals_of(*log, Scope::lost_records).empty())
-      with_arrivals.emplace(logs_above(*log, log->path).size(), log);
+      with_arrivals.emplace(table_.logs_above(*log, log->path).size(), log);
   }
   for (const auto& [depth, log] : with_arrivals) log->is_settled = continue_lost_records(*log);
   for (Log* log : logs) {
@@ -97,13 +67,13 @@ std::vector<Log*> Catalogue::settle(std::vector<Log*> logs) {
 }
 
 // The log's path may be a link to a file that another log has.
-bool Catalogue::is_alias(const Log& log) const {
-  const auto claim = log.listing.current ? claims_.find(log.listing.current->info.id) : claims_.end();
-  return claim != claims_.end() && !claim->second->record.is_ignored && claim->second->record.log != log.path;
+bool Arrivals::is_alias(const Log& log) const {
+  const Followed* owner = log.listing.current ? table_.owner_of(log.listing.current->info.id) : nullptr;
+  return owner != nullptr && !owner->record.is_ignored && owner->record.log != log.path;
 }
 
 // A closed file may have been deleted since its log was examined, and its inode number used again.
-bool Catalogue::is_outdated(const Followed& known, const Log& log, const Seen& seen) {
+bool Arrivals::is_outdated(const Followed& known, const Log& log, const Seen& seen) {
   if (known.file || known.record.log == log.path) return false;
   const Inode inode = compare_inodes(known.record, seen.info);
   if (inode != Inode::same_if_content_fits) return inode == Inode::other;
@@ -112,16 +82,16 @@ bool Catalogue::is_outdated(const Followed& known, const Log& log, const Seen& s
 }
 
 // One log judges each file: the one of that name, or else the one whose name is most like it.
-bool Catalogue::belongs_to_other_log(const Log& log, const Seen& seen) {
-  if (logs_.contains(path_as_other_log(log, seen))) return true;
-  return std::ranges::any_of(logs_above(log, seen.path), [&](const Log* other) {
+bool Arrivals::belongs_to_other_log(const Log& log, const Seen& seen) {
+  if (table_.logs().contains(lister_.path_as_other_log(log, seen))) return true;
+  return std::ranges::any_of(table_.logs_above(log, seen.path), [&](const Log* other) {
     return other->path.size() > log.path.size() && other->was_looked_at && !is_alias(*other) &&
            folder_of(other->resolved) == folder_of(seen.path) &&
            name_of(other->resolved) == name_of(other->path);
   });
 }
 
-std::vector<Catalogue::Arrival> Catalogue::arrivals_of(const Log& log, Scope scope) {
+std::vector<Arrival> Arrivals::arrivals_of(const Log& log, Scope scope) {
   std::vector<Arrival> arrivals;
   if (is_alias(log)) return arrivals;
   bool has_truncated_file = false;
@@ -129,7 +99,7 @@ std::vector<Catalogue::Arrival> Catalogue::arrivals_of(const Log& log, Scope sco
   for (const auto& each : log.files) {
     if (each->is_gone || each->record.is_ignored) continue;
     has_truncated_file = has_truncated_file || each->is_displaced;
-    if (each->changed_in == looks_ || (each->is_lost() && !each->is_in_use(now_)))
+    if (each->changed_in == look_.number || (each->is_lost() && !each->is_in_use(look_.now)))
       originals.push_back(each.get());
   }
   // A skipped file may be the copy that a lost record needs. A copy is also compared again while its original
@@ -143,8 +113,7 @@ std::vector<Catalogue::Arrival> Catalogue::arrivals_of(const Log& log, Scope sco
     });
   };
   const auto consider = [&](const Seen& seen, bool is_current) {
-    const auto claim = claims_.find(seen.info.id);
-    Followed* known = claim == claims_.end() ? nullptr : claim->second;
+    Followed* known = table_.owner_of(seen.info.id);
     if (known != nullptr && is_outdated(*known, log, seen))
       return (void)arrivals.push_back({.seen = seen, .is_current = is_current});
     if (known != nullptr &&
@@ -161,13 +130,13 @@ std::vector<Catalogue::Arrival> Catalogue::arrivals_of(const Log& log, Scope sco
 }
 
 // A log such as app.1.log may get a copy of app.log as its new file.
-bool Catalogue::may_become_copy(const Log& log) {
-  return !log.is_named && log.was_looked_at && !logs_above(log, log.path).empty();
+bool Arrivals::may_become_copy(const Log& log) {
+  return !log.is_named && log.was_looked_at && !table_.logs_above(log, log.path).empty();
 }
 
 // Several files may begin like the log, if somebody has copied it by hand too. The longest has all that it had.
-bool Catalogue::continue_lost_records(Log& log) {
-  std::vector<Log*> related = logs_above(log, log.path);
+bool Arrivals::continue_lost_records(Log& log) {
+  std::vector<Log*> related = table_.logs_above(log, log.path);
   related.push_back(&log);
   const auto has_lost_record = [&] {
     return std::ranges::any_of(related, [](const Log* each) {
@@ -182,83 +151,81 @@ bool Catalogue::continue_lost_records(Log& log) {
 }
 
 // A file without a copy that has lost only lines after its position goes on there, so that no line is repeated.
-void Catalogue::keep_positions(Log& log) {
+void Arrivals::keep_positions(Log& log) {
   for (const auto& each : log.files) {
     if (each->is_gone || !std::exchange(each->keeps_position, false)) continue;
-    say_lost(*each, "was truncated or rewritten");
+    table_.say_lost(*each, "was truncated or rewritten");
     each->record.size = 0;
     each->examined = {};
     each->is_displaced = each->is_current = false;
     each->is_stale = true;
-    claim(*each);
+    table_.claim(*each);
   }
 }
 
 // The log's own file comes first, so that the others can be its copies. They follow from the oldest.
-bool Catalogue::welcome(Log& log) {
+bool Arrivals::welcome(Log& log) {
   std::vector<Arrival> arrivals = arrivals_of(log, Scope::all_records);
   std::ranges::sort(arrivals, [](const Arrival& left, const Arrival& right) {
     return std::tuple(!left.is_current, left.seen.info.modified_ns, right.seen.path) <
            std::tuple(!right.is_current, right.seen.info.modified_ns, left.seen.path);
   });
-  const std::uint32_t last_old_key = last_key_;
+  const std::uint32_t last_old_key = table_.last_key();
   if (std::ranges::all_of(arrivals, [&](Arrival& each) { return judge(log, each, Scope::all_records); }))
     return true;
   // A record of the log's new file would hide from the next look that the log was rotated.
-  erase_files(log, [&](const Followed& each) {
+  table_.erase_files(log, [&](const Followed& each) {
     return each.record.key > last_old_key && (each.is_stale || each.record.is_ignored);
   });
   return false;
 }
 
-void Catalogue::conclude(Log& log) {
+void Arrivals::conclude(Log& log) {
   const bool has_writer =
       any_file(log, [](const Followed& each) { return each.is_last() && each.record.size > 0; });
   for (const auto& each : log.files) {
     FileRecord& record = each->record;
     if (!each->is_gone && !record.is_ignored) note_vacancy(log, *each);
     if (each->is_displaced && !each->is_gone) {
-      retire(*each, Fate::deleted);
-      say_lost(*each, "was truncated or rewritten");
+      table_.retire(*each, FileTable::Fate::deleted);
+      table_.say_lost(*each, "was truncated or rewritten");
     }
-    if (!each->is_gone && !each->is_stale) note_examined(*each, has_writer);
+    if (!each->is_gone && !each->is_stale) examiner_.note_examined(*each, has_writer);
     const bool was_current = each->is_current;
     each->is_current =
         !each->is_gone && each->is_listed && !record.is_ignored &&
         (is_current_by_name(record) || (log.listing.current && record.id == log.listing.current->info.id));
     // A logger that was idle in the middle of a line may still finish it after the rotation.
-    if (was_current && !each->is_current) each->unchanged_since = now_;
+    if (was_current && !each->is_current) each->unchanged_since = look_.now;
     if (each->is_last()) note_target(log, *each);
   }
   std::ranges::stable_partition(log.files, [](const auto& each) { return !each->is_last(); });
-  std::erase_if(log.undecided, [&](const auto& each) { return each.second.judged_in != looks_; });
+  std::erase_if(log.undecided, [&](const auto& each) { return each.second.judged_in != look_.number; });
   log.was_looked_at = true;
 }
 
-void Catalogue::note_vacancy(const Log& log, Followed& each) {
+void Arrivals::note_vacancy(const Log& log, Followed& each) {
   FileRecord& record = each.record;
   const auto has_name = [&](const Seen& seen) { return seen.path == record.path && seen.info.size > 0; };
   const bool is_vacant = each.is_lost() && is_at_own_path(record) &&
                          (record.was_vacated || std::ranges::none_of(log.listing.rotated, has_name));
-  has_changed_ = std::exchange(record.was_vacated, is_vacant) != is_vacant || has_changed_;
+  table_.update(record, &FileRecord::was_vacated, is_vacant);
 }
 
-void Catalogue::note_target(const Log& log, Followed& current) {
-  if (log.resolved == current.record.log || log.resolved == current.record.target) return;
-  current.record.target = log.resolved;
-  has_changed_ = true;
+void Arrivals::note_target(const Log& log, Followed& current) {
+  if (log.resolved != current.record.log) table_.update(current.record, &FileRecord::target, log.resolved);
 }
 
 // ---- one file
 
 // Returns false if the files have changed under the look, or if the verdict holds the log.
-bool Catalogue::judge(Log& log, Arrival& arrival, Scope scope) {
+bool Arrivals::judge(Log& log, Arrival& arrival, Scope scope) {
   const Seen& seen = arrival.seen;
-  const auto claim = claims_.find(seen.info.id);
-  if (claim != claims_.end() && claim->second != arrival.skipped) {
+  const Followed* owner = table_.owner_of(seen.info.id);
+  if (owner != nullptr && owner != arrival.skipped) {
     // Unless the claim is outdated, the file has got its verdict under another name.
-    if (!is_outdated(*claim->second, log, seen)) return true;
-    next_round_.push_back(&logs_.at(claim->second->record.log));
+    if (!is_outdated(*owner, log, seen)) return true;
+    next_round_.push_back(&table_.logs().at(owner->record.log));
     return false;
   }
   FileRecord listed;
@@ -266,15 +233,15 @@ bool Catalogue::judge(Log& log, Arrival& arrival, Scope scope) {
   listed.born_ns = seen.info.born_ns;
   FileInfo info;
   Result<Candidate> candidate =
-      open_same(seen.path, listed, &info).and_then([&](std::unique_ptr<OpenFile> file) {
+      open_same(files_, seen.path, listed, &info).and_then([&](std::unique_ptr<OpenFile> file) {
         return Candidate::of(std::move(file), info);
       });
   // The skipped file may have been overwritten since the listing, or have lost its inode number to this one.
   if (candidate && arrival.skipped != nullptr &&
       !fits(candidate->file(), arrival.skipped->record.content).value_or(true))
-    retire(*std::exchange(arrival.skipped, nullptr), Fate::deleted);
+    table_.retire(*std::exchange(arrival.skipped, nullptr), FileTable::Fate::deleted);
   Result<Facts> facts =
-      candidate ? facts_of(log, arrival, *candidate, scope) : tl::unexpected(candidate.error());
+      candidate ? finder_.facts_of(log, arrival, *candidate, scope) : tl::unexpected(candidate.error());
   if (!facts) {
     if (is_missing(facts.error()) || facts.error().code == std::errc::illegal_byte_sequence) return false;
     if (scope == Scope::all_records) leave_unreadable(log, arrival, facts.error());
@@ -282,16 +249,17 @@ bool Catalogue::judge(Log& log, Arrival& arrival, Scope scope) {
   }
   const Verdict verdict = classify(*facts);
   if (verdict.kind == Kind::hold_log) {
+    explain(seen, verdict);
     leave_undecided(log, seen, info);
     return false;
   }
   if (scope == Scope::lost_records) {
     if (verdict.kind != Kind::continue_record) return true;
     // A file that differs after the position continues the record only if no copy does.
-    const Match& match = facts->matches[*verdict.match];
-    if (match.had_name && match.end != Match::End::same) return true;
+    if (verdict.match->had_name && !verdict.match->has_all()) return true;
   }
-  on_problem(seen.path, {});
+  reports_.on_problem(seen.path, {});
+  explain(seen, verdict);
   if (verdict.kind == Kind::wait) {
     Undecided& file = leave_undecided(log, seen, info);
     file.may_have_rotated = facts->may_have_rotated;
@@ -303,45 +271,56 @@ bool Catalogue::judge(Log& log, Arrival& arrival, Scope scope) {
   return true;
 }
 
-Undecided& Catalogue::leave_undecided(Log& log, const Seen& seen, const FileInfo& info) {
+void Arrivals::explain(const Seen& seen, const Verdict& verdict) {
+  constexpr std::array outcomes = {
+      "continues a known file",  "is shipped", "is a log of its own", "is skipped", "waits",
+      "waits, and holds its log"};
+  reports_.debug(seen.path + " " + outcomes.at(std::to_underlying(verdict.kind)) + " (rule " +
+                 std::string(verdict.rule.name) + ")");
+}
+
+Undecided& Arrivals::leave_undecided(Log& log, const Seen& seen, const FileInfo& info) {
   Undecided& file = log.undecided[info.id];
-  if (file.judged_in == 0 || file.info.born_ns != info.born_ns) file = {seen.path, info, now_, now_};
-  if (std::exchange(file.info, info) != info) file.unchanged_since = now_;
+  if (file.judged_in == 0 || file.info.born_ns != info.born_ns)
+    file = {seen.path, info, look_.now, look_.now};
+  if (std::exchange(file.info, info) != info) file.unchanged_since = look_.now;
   file.path = seen.path;
   file.is_unreadable = false;
-  file.judged_in = looks_;
+  file.judged_in = look_.number;
   return file;
 }
 
 // A file that cannot be read holds up no other one. It is judged later by what is true of the log now.
-void Catalogue::leave_unreadable(Log& log, const Arrival& arrival, const Error& error) {
-  on_problem(arrival.seen.path, "cannot be read: " + error.what);
+void Arrivals::leave_unreadable(Log& log, const Arrival& arrival, const Error& error) {
+  reports_.on_problem(arrival.seen.path, "cannot be read: " + error.what);
   Undecided& file = leave_undecided(log, arrival.seen, arrival.seen.info);
   file.is_unreadable = true;
   if (!file.may_have_rotated && !arrival.is_current)
-    file.may_have_rotated = may_have_rotated(log, arrival.seen);
+    file.may_have_rotated = files::may_have_rotated(log, arrival.seen);
 }
 
-Result<void> Catalogue::carry_out(Log& log, const Arrival& arrival, Candidate& candidate, const Facts& facts,
-                                  const Verdict& verdict) {
-  const std::uint32_t matched_key = verdict.match ? facts.matches[*verdict.match].key : copy_of_nothing;
+Result<void> Arrivals::carry_out(Log& log, const Arrival& arrival, Candidate& candidate, const Facts& facts,
+                                 const Verdict& verdict) {
+  const std::uint32_t matched_key = verdict.match != nullptr ? verdict.match->key : copy_of_nothing;
   if (verdict.kind == Kind::continue_record)
     return continue_record(*find_near(log, arrival.seen, matched_key), arrival, candidate, facts, verdict);
   if (verdict.kind == Kind::skip) {
     // The record of a skipped file at a log's name belongs to the log of which it is a copy.
-    Log& owner = arrival.is_current ? logs_.at(find_near(log, arrival.seen, matched_key)->record.log) : log;
+    Log& owner =
+        arrival.is_current ? table_.logs().at(find_near(log, arrival.seen, matched_key)->record.log) : log;
     return skip(owner, arrival, candidate, facts, verdict);
   }
   const bool is_own_log = verdict.kind == Kind::ship_as_own_log;
   const bool begins_at_end =
-      options_.from_end && is_new_to_patterns(log) && (arrival.is_current || !log.was_looked_at);
+      from_end_ && lister_.is_new_to_patterns(log) && (arrival.is_current || !log.was_looked_at);
   const Result<Content> content =
       content_up_to(candidate.file(), begins_at_end ? candidate.data_bytes() : verdict.from);
   if (!content) return tl::unexpected(content.error());
   announce_shipping(arrival);
-  Log& owner = is_own_log ? *next_round_.emplace_back(&add_log(arrival.own_path)) : log;
+  Log& owner =
+      is_own_log ? *next_round_.emplace_back(&lister_.add_log(table_.logs(), arrival.own_path)) : log;
   Followed& added =
-      add_record(owner, is_own_log ? arrival.own_path : arrival.seen.path, candidate.info(), *content);
+      table_.add_record(owner, is_own_log ? arrival.own_path : arrival.seen.path, candidate.info(), *content);
   if (begins_at_end && content->place > 0) {
     std::byte last{};
     const Result<std::size_t> read = candidate.file().read(content->place - 1, std::span(&last, 1));
@@ -366,33 +345,33 @@ Result<void> Catalogue::carry_out(Log& log, const Arrival& arrival, Candidate& c
   return {};
 }
 
-Result<void> Catalogue::continue_record(Followed& lost, const Arrival& arrival, Candidate& candidate,
-                                        const Facts& facts, const Verdict& verdict) {
+Result<void> Arrivals::continue_record(Followed& lost, const Arrival& arrival, Candidate& candidate,
+                                       const Facts& facts, const Verdict& verdict) {
   FileRecord& record = lost.record;
-  const Match& match = facts.matches[*verdict.match];
+  const Match& match = *verdict.match;
   const std::uint64_t end = candidate.data_bytes();
   // A copy may be shorter than what was read from the log. Batches in doubt are read from it all the same.
   const std::uint64_t place = match.shared_bytes.value_or(std::min(record.content.place, end));
   const Result<Content> content = content_up_to(candidate.file(), place);
   if (!content) return tl::unexpected(content.error());
   if (verdict.is_doubtful && place > 0 && !std::exchange(lost.was_announced, true)) {
-    say_(arrival.seen.path + " begins like the file that " + record.path + " was, so its first " +
-         std::to_string(place) + " bytes are skipped as shipped");
+    reports_.say(arrival.seen.path + " begins like the file that " + record.path + " was, so its first " +
+                 std::to_string(place) + " bytes are skipped as shipped");
   }
   const std::uint64_t size = std::max(record.size, lost.examined.place);
   const std::uint64_t kept =
-      match.end == Match::End::differs ? record.content.place : std::max(end, record.content.place);
+      match.relation == Relation::header ? record.content.place : std::max(end, record.content.place);
   if (size > kept && !lost.is_refused) {
-    say_(record.path + " had " + std::to_string(size - kept) + " bytes after byte " + std::to_string(kept) +
-         " that are not shipped, and its successor " + arrival.seen.path +
-         " lacks some or all of them: those are lost");
-    note_loss();
+    reports_.say(record.path + " had " + std::to_string(size - kept) + " bytes after byte " +
+                 std::to_string(kept) + " that are not shipped, and its successor " + arrival.seen.path +
+                 " lacks some or all of them: those are lost");
+    table_.note_loss();
   }
   record.is_live = record.is_live || (match.had_name && match.is_at_own_path && end > match.size);
-  if (arrival.skipped != nullptr) drop(*arrival.skipped);
-  unclaim(lost);
-  close(lost);
-  if (lost.is_displaced) lost.copied_in = looks_;
+  if (arrival.skipped != nullptr) table_.drop(*arrival.skipped);
+  table_.unclaim(lost);
+  table_.close(lost);
+  if (lost.is_displaced) lost.copied_in = look_.number;
   lost.is_displaced = lost.keeps_position = false;
   lost.is_current = lost.is_current && facts.name == Facts::Name::log;
   record.id = candidate.info().id;
@@ -402,82 +381,64 @@ Result<void> Catalogue::continue_record(Followed& lost, const Arrival& arrival, 
   record.size = 0;
   lost.info = candidate.info();
   if (!match.had_name) {
-    Log& log = logs_.at(record.log);
+    Log& log = table_.logs().at(record.log);
     const auto position = std::ranges::find(log.files, &lost, &std::unique_ptr<Followed>::get);
     std::unique_ptr<Followed> moved = std::move(*position);
     log.files.erase(position);
-    insert_by_age(log, std::move(moved));
+    table_.insert_by_age(log, std::move(moved));
     put_before_own_log(log, lost);
   }
   adopt(lost, candidate, facts.name == Facts::Name::log);
-  has_changed_ = true;
+  table_.note_change(record);
   return {};
 }
 
-Result<void> Catalogue::skip(Log& log, const Arrival& arrival, const Candidate& candidate, const Facts& facts,
-                             const Verdict& verdict) {
+Result<void> Arrivals::skip(Log& log, const Arrival& arrival, const Candidate& candidate, const Facts& facts,
+                            const Verdict& verdict) {
   const Result<Content> content = content_up_to(candidate.file(), candidate.data_bytes());
   if (!content) return tl::unexpected(content.error());
   Followed* skipped = arrival.skipped;
   if (skipped != nullptr && skipped->record.skip_reason != verdict.reason)
-    drop(*std::exchange(skipped, nullptr));
-  if (skipped == nullptr) skipped = &add_record(log, arrival.seen.path, candidate.info(), *content);
+    table_.drop(*std::exchange(skipped, nullptr));
+  if (skipped == nullptr) skipped = &table_.add_record(log, arrival.seen.path, candidate.info(), *content);
   const FileRecord before = skipped->record;
   skipped->record.path = arrival.seen.path;
   skipped->record.content = *content;
   skipped->record.is_ignored = true;
   skipped->record.skip_reason = verdict.reason;
-  skipped->record.copy_of = verdict.match ? facts.matches[*verdict.match].key : copy_of_nothing;
+  skipped->record.copy_of = verdict.match != nullptr ? verdict.match->key : copy_of_nothing;
   // What looks like a copy may be a rotation that has only its header so far, and whose logger is still at work.
   if (arrival.skipped == nullptr)
-    skipped->record.is_live = verdict.reason == SkipReason::copy && verdict.match && facts.may_have_rotated;
+    skipped->record.is_live =
+        verdict.reason == SkipReason::copy && verdict.match != nullptr && facts.may_have_rotated;
   if (facts.name != Facts::Name::rotation)
     skipped->record.own_path = arrival.is_current ? arrival.seen.path : arrival.own_path;
-  has_changed_ = has_changed_ || skipped->record != before;
-  if (verdict.is_doubtful) doubtful_.push_back(describe_skipped(log, *skipped, arrival.seen));
+  if (skipped->record != before) table_.note_change(skipped->record);
+  if (verdict.is_doubtful) doubtful_.push_back(lister_.describe_skipped(log, skipped->record, arrival.seen));
   return {};
 }
 
-void Catalogue::announce_shipping(const Arrival& arrival) {
+void Arrivals::announce_shipping(const Arrival& arrival) {
   if (arrival.skipped == nullptr) return;
   if (reports_.was_reported(arrival.seen.info.id, arrival.skipped->record.key))
-    say_(arrival.seen.path + " has new lines, and is shipped after all");
-  drop(*arrival.skipped);
-}
-
-Followed& Catalogue::add_record(Log& log, const std::string& path, const FileInfo& info,
-                                const Content& content) {
-  auto each = std::make_unique<Followed>();
-  Followed& added = *each;
-  added.record.key = ++last_key_;
-  added.record.log = log.path;
-  added.record.path = path;
-  added.record.id = info.id;
-  added.record.born_ns = info.born_ns;
-  added.record.content = content;
-  added.info = info;
-  added.is_listed = true;
-  claim(added);
-  insert_by_age(log, std::move(each));
-  has_changed_ = true;
-  return added;
+    reports_.say(arrival.seen.path + " has new lines, and is shipped after all");
+  table_.drop(*arrival.skipped);
 }
 
 // A file that a logger writes to is examined in another round, so that a listing follows the examination.
-void Catalogue::adopt(Followed& each, Candidate& candidate, bool is_written_to) {
-  each.file = candidate.release();
-  open_files_ += 1;
+void Arrivals::adopt(Followed& each, Candidate& candidate, bool is_written_to) {
+  table_.take_descriptor(each, candidate.release());
   each.is_listed = each.is_stale = true;
-  each.missing_since.reset();
   each.beginning = candidate.beginning();
   each.examined = {};
-  claim(each);
-  if (!is_written_to && examine(each) && !each.is_stale && !each.is_displaced) note_examined(each, false);
-  spare_descriptor(each);
+  table_.claim(each);
+  if (!is_written_to && examiner_.examine(each) && !each.is_stale && !each.is_displaced)
+    examiner_.note_examined(each, false);
+  table_.spare_descriptor(each);
 }
 
-Followed* Catalogue::find_near(Log& log, const Seen& seen, std::uint32_t key) {
-  std::vector<Log*> related = logs_above(log, seen.path);
+Followed* Arrivals::find_near(Log& log, const Seen& seen, std::uint32_t key) {
+  std::vector<Log*> related = table_.logs_above(log, seen.path);
   related.push_back(&log);
   for (const Log* each : related) {
     const auto found = std::ranges::find(each->files, key, [](const auto& file) { return file->record.key; });
@@ -485,17 +446,6 @@ Followed* Catalogue::find_near(Log& log, const Seen& seen, std::uint32_t key) {
   }
   BELLWETHER_ASSERT(false);
   return nullptr;
-}
-
-// An edit makes a finished file look new, so the file goes after the last older one, wherever that stands.
-void Catalogue::insert_by_age(Log& log, std::unique_ptr<Followed> file) {
-  const auto older = std::find_if(log.files.rbegin(), log.files.rend(), [&](const auto& each) {
-    return !each->record.is_ignored && !each->is_gone && each->info.modified_ns != 0 &&
-           each->info.modified_ns <= file->info.modified_ns;
-  });
-  // A file that this run has not found has no time, and stays in front.
-  const auto has_time = [](const auto& each) { return each->info.modified_ns != 0; };
-  log.files.insert(std::find_if(older.base(), log.files.end(), has_time), std::move(file));
 }
 
 }  // namespace bellwether::producer::files
