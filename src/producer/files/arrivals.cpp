@@ -1,6 +1,7 @@
 #include "producer/files/arrivals.hpp"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "base/assert.hpp"
@@ -31,6 +32,15 @@ void put_before_own_log(Log& log, const Followed& rotation) {
   std::rotate(own, position, position + 1);
 }
 
+// The files of a logger that counts upward are read in the order of their numbers, even if their times are equal.
+void put_in_counted_order(Log& log, const Followed& added) {
+  const auto position = std::ranges::find(log.files, &added, &std::unique_ptr<Followed>::get);
+  const auto later = std::find_if(log.files.begin(), position, [&](const auto& each) {
+    return follows_its_log(each->record) && is_lower(added.record.path, each->record.path);
+  });
+  std::rotate(later, position, position + 1);
+}
+
 }  // namespace
 
 // ---- settling a log
@@ -46,10 +56,15 @@ std::vector<Log*> Arrivals::settle(std::vector<Log*> logs) {
       if (each->record.is_ignored && !each->is_gone && !each->is_listed)
         table_.retire(*each, FileTable::Fate::missing);
     }
+    recovery_.note_gap(*log);
     if (!arrivals_of(*log, Scope::lost_records).empty())
       with_arrivals.emplace(table_.logs_above(*log, log->path).size(), log);
   }
-  for (const auto& [depth, log] : with_arrivals) log->is_settled = continue_lost_records(*log);
+  for (const auto& [depth, log] : with_arrivals) log->is_settled = continue_lost_records(*log, Need::all);
+  // A stored rotation that has all of a record goes before a listed file that may have only its header.
+  recovery_.recover(logs);
+  for (const auto& [depth, log] : with_arrivals)
+    log->is_settled = log->is_settled && continue_lost_records(*log, Need::part);
   for (Log* log : logs) {
     if (log->is_settled) keep_positions(*log);
   }
@@ -59,9 +74,10 @@ std::vector<Log*> Arrivals::settle(std::vector<Log*> logs) {
     log->is_settled = log->is_settled && !has_stale_file(*log);
   }
   std::erase_if(logs, [](const Log* log) { return log->is_settled; });
+  std::set<const Log*> unsettled(logs.begin(), logs.end());
   for (Log* log : std::exchange(next_round_, {})) {
     log->is_settled = false;
-    if (std::ranges::find(logs, log) == logs.end()) logs.push_back(log);
+    if (unsettled.insert(log).second) logs.push_back(log);
   }
   return logs;
 }
@@ -135,7 +151,7 @@ bool Arrivals::may_become_copy(const Log& log) {
 }
 
 // Several files may begin like the log, if somebody has copied it by hand too. The longest has all that it had.
-bool Arrivals::continue_lost_records(Log& log) {
+bool Arrivals::continue_lost_records(Log& log, Need need) {
   std::vector<Log*> related = table_.logs_above(log, log.path);
   related.push_back(&log);
   const auto has_lost_record = [&] {
@@ -146,8 +162,9 @@ bool Arrivals::continue_lost_records(Log& log) {
   if (!has_lost_record()) return true;
   std::vector<Arrival> arrivals = arrivals_of(log, Scope::lost_records);
   std::ranges::stable_sort(arrivals, std::greater(), [](const Arrival& each) { return each.seen.info.size; });
-  return std::ranges::all_of(
-      arrivals, [&](Arrival& each) { return !has_lost_record() || judge(log, each, Scope::lost_records); });
+  return std::ranges::all_of(arrivals, [&](Arrival& each) {
+    return !has_lost_record() || judge(log, each, Scope::lost_records, need);
+  });
 }
 
 // A file without a copy that has lost only lines after its position goes on there, so that no line is repeated.
@@ -155,6 +172,7 @@ void Arrivals::keep_positions(Log& log) {
   for (const auto& each : log.files) {
     if (each->is_gone || !std::exchange(each->keeps_position, false)) continue;
     table_.say_lost(*each, "was truncated or rewritten");
+    table_.touch(log.path);
     each->record.size = 0;
     each->examined = {};
     each->is_displaced = each->is_current = false;
@@ -199,7 +217,14 @@ void Arrivals::conclude(Log& log) {
     if (was_current && !each->is_current) each->unchanged_since = look_.now;
     if (each->is_last()) note_target(log, *each);
   }
-  std::ranges::stable_partition(log.files, [](const auto& each) { return !each->is_last(); });
+  const auto successors =
+      std::ranges::find_if(log.files, [](const auto& each) { return follows_its_log(each->record); });
+  const auto is_earlier = [](const auto& each) { return !each->is_last(); };
+  if (!std::is_partitioned(log.files.begin(), successors, is_earlier)) {
+    std::stable_partition(log.files.begin(), successors, is_earlier);
+    table_.touch(log.path);
+  }
+  recovery_.close_gap(log);
   std::erase_if(log.undecided, [&](const auto& each) { return each.second.judged_in != look_.number; });
   log.was_looked_at = true;
 }
@@ -219,7 +244,7 @@ void Arrivals::note_target(const Log& log, Followed& current) {
 // ---- one file
 
 // Returns false if the files have changed under the look, or if the verdict holds the log.
-bool Arrivals::judge(Log& log, Arrival& arrival, Scope scope) {
+bool Arrivals::judge(Log& log, Arrival& arrival, Scope scope, Need need) {
   const Seen& seen = arrival.seen;
   const Followed* owner = table_.owner_of(seen.info.id);
   if (owner != nullptr && owner != arrival.skipped) {
@@ -256,7 +281,7 @@ bool Arrivals::judge(Log& log, Arrival& arrival, Scope scope) {
   if (scope == Scope::lost_records) {
     if (verdict.kind != Kind::continue_record) return true;
     // A file that differs after the position continues the record only if no copy does.
-    if (verdict.match->had_name && !verdict.match->has_all()) return true;
+    if (!verdict.match->has_all() && (need == Need::all || verdict.match->had_name)) return true;
   }
   reports_.on_problem(seen.path, {});
   explain(seen, verdict);
@@ -335,13 +360,17 @@ Result<void> Arrivals::carry_out(Log& log, const Arrival& arrival, Candidate& ca
     record.own_path = arrival.live_log->own_path;
     record.is_live = true;
     put_before_own_log(log, added);
+  } else if (verdict.is_written_to) {
+    record.origin = record.own_path = lister_.matching_path(log.path, arrival.seen);
+    record.is_live = true;
+    put_in_counted_order(log, added);
   } else if (!is_own_log && !is_link_to_rotation(log.path, log)) {
     record.own_path = arrival.own_path;
     record.is_live = facts.has_grown && !facts.was_skipped_after_rotation && !record.own_path.empty();
     // A file that is there at the first look might be another log, so it keeps its own name as the origin.
     if (!log.was_looked_at) record.origin = arrival.own_path;
   }
-  adopt(added, candidate, facts.name != Facts::Name::rotation);
+  adopt(added, candidate, facts.name != Facts::Name::rotation || verdict.is_written_to);
   return {};
 }
 
@@ -381,12 +410,8 @@ Result<void> Arrivals::continue_record(Followed& lost, const Arrival& arrival, C
   record.size = 0;
   lost.info = candidate.info();
   if (!match.had_name) {
-    Log& log = table_.logs().at(record.log);
-    const auto position = std::ranges::find(log.files, &lost, &std::unique_ptr<Followed>::get);
-    std::unique_ptr<Followed> moved = std::move(*position);
-    log.files.erase(position);
-    table_.insert_by_age(log, std::move(moved));
-    put_before_own_log(log, lost);
+    table_.move_by_age(lost);
+    put_before_own_log(table_.logs().at(record.log), lost);
   }
   adopt(lost, candidate, facts.name == Facts::Name::log);
   table_.note_change(record);
@@ -428,6 +453,8 @@ void Arrivals::announce_shipping(const Arrival& arrival) {
 // A file that a logger writes to is examined in another round, so that a listing follows the examination.
 void Arrivals::adopt(Followed& each, Candidate& candidate, bool is_written_to) {
   table_.take_descriptor(each, candidate.release());
+  each.gzip.reset();
+  each.is_missing = false;
   each.is_listed = each.is_stale = true;
   each.beginning = candidate.beginning();
   each.examined = {};

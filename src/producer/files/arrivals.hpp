@@ -12,18 +12,20 @@
 #include "producer/files/file_table.hpp"
 #include "producer/files/identity.hpp"
 #include "producer/files/lister.hpp"
+#include "producer/files/recovery.hpp"
 
 namespace bellwether::producer::files {
 
 class Arrivals {
  public:
   Arrivals(FileSystem& files, FileTable& table, Lister& lister, Examiner& examiner, FactFinder& finder,
-           FileReports& reports, const Look& look, bool from_end)
+           Recovery& recovery, FileReports& reports, const Look& look, bool from_end)
       : files_(files),
         table_(table),
         lister_(lister),
         examiner_(examiner),
         finder_(finder),
+        recovery_(recovery),
         reports_(reports),
         look_(look),
         from_end_(from_end) {}
@@ -34,19 +36,22 @@ class Arrivals {
   std::vector<Skipped> take_doubtful() { return std::exchange(doubtful_, {}); }
 
  private:
+  // Tells how much of a lost record a file must have to continue it.
+  enum class Need { all, part };
+
   bool is_alias(const Log& log) const;
   bool is_outdated(const Followed& known, const Log& log, const Seen& seen);
   bool belongs_to_other_log(const Log& log, const Seen& seen);
   std::vector<Arrival> arrivals_of(const Log& log, Scope scope);
   bool may_become_copy(const Log& log);
-  bool continue_lost_records(Log& log);
+  bool continue_lost_records(Log& log, Need need);
   void keep_positions(Log& log);
   bool welcome(Log& log);
   void conclude(Log& log);
   void note_vacancy(const Log& log, Followed& each);
   void note_target(const Log& log, Followed& current);
 
-  bool judge(Log& log, Arrival& arrival, Scope scope);
+  bool judge(Log& log, Arrival& arrival, Scope scope, Need need = Need::part);
   void explain(const Seen& seen, const Verdict& verdict);
   Undecided& leave_undecided(Log& log, const Seen& seen, const FileInfo& info);
   void leave_unreadable(Log& log, const Arrival& arrival, const Error& error);
@@ -65,6 +70,7 @@ class Arrivals {
   Lister& lister_;
   Examiner& examiner_;
   FactFinder& finder_;
+  Recovery& recovery_;
   FileReports& reports_;
   const Look& look_;
   bool from_end_;

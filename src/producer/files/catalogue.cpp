@@ -1,7 +1,6 @@
 #include "producer/files/catalogue.hpp"
 
 #include <algorithm>
-#include <filesystem>
 #include <utility>
 
 #include "producer/files/rotated_names.hpp"
@@ -9,8 +8,6 @@
 namespace bellwether::producer::files {
 namespace {
 
-// A rotation renames one file after the other, and a look in between may miss one.
-constexpr std::chrono::seconds gone_after{5};
 constexpr std::chrono::seconds skipped_listed_every{1};
 // Files that never hold still must not keep a look from ending.
 constexpr int examinations_max = 10;
@@ -27,7 +24,8 @@ Catalogue::Catalogue(FileSystem& files, Options options, const State& known, Say
       table_(files, {options_.open_files_max, options_.former_files_max}, reports_, archives_),
       examiner_(table_, reports_, look_),
       finder_(files, table_, lister_, archives_, look_),
-      arrivals_(files, table_, lister_, examiner_, finder_, reports_, look_, options_.from_end) {
+      recovery_(files, table_, reports_, options_.patterns, look_),
+      arrivals_(files, table_, lister_, examiner_, finder_, recovery_, reports_, look_, options_.from_end) {
   for (const FileRecord& record : known.former) table_.add_former(record);
   for (const FileRecord& record : known.files) {
     // A missing file is in both lists while one of its batches is in flight.
@@ -40,20 +38,24 @@ Catalogue::Catalogue(FileSystem& files, Options options, const State& known, Say
     auto each = std::make_unique<Followed>();
     each->record = record;
     each->is_current = is_current_by_name(record);
+    each->lacks_times = record.modified_ns == 0;
     table_.claim(*each);
     Log& log = table_.log_at(record.log);
     log.was_looked_at = true;
     log.files.push_back(std::move(each));
+    table_.touch(log.path);
   }
 }
 
 // ---- a look at the names
 
-void Catalogue::look(TimePoint now) {
+void Catalogue::look(TimePoint now, std::set<std::uint32_t> awaited) {
   look_.now = now;
+  look_.now_ns = files_.now_ns();
   look_.number += 1;
-  table_.begin_look();
+  table_.begin_look(std::move(awaited));
   archives_.begin_look();
+  has_files_.clear();
   for (const std::string& path : lister_.find_new_logs(table_.logs())) lister_.add_log(table_.logs(), path);
   std::vector<Log*> unsettled = all_logs();
   for (int round = 0; round < rounds_max && !unsettled.empty(); ++round)
@@ -84,8 +86,8 @@ void Catalogue::index_listings() {
   for (auto& [path, log] : table_.logs()) {
     // A link may have moved on while its volume was missing.
     if (log.resolved != path && log.listing.current && !table_.is_claimed(log.listing.current->info.id)) {
-      for (const FileRecord& record : table_.former().records()) {
-        if (record.log == path && may_return(record)) lister_.list_former_target(record, log, log.listing);
+      for (const FileRecord* record : table_.former().of_log(path)) {
+        if (may_return(*record)) lister_.list_former_target(*record, log, log.listing);
       }
     }
     if (log.listing.current) seen_.emplace(log.listing.current->info.id, &*log.listing.current);
@@ -154,8 +156,10 @@ bool Catalogue::resume(const Seen& seen) {
 // Returns true if the file has changed, or cannot be found where it was listed.
 bool Catalogue::locate(Log& log, Followed& each, bool follows_change) {
   if (each.is_gone || each.is_displaced) return false;
+  if (each.gzip) return locate_gzip(each), false;
   const Seen* seen = find_listed(log, each);
   each.is_listed = seen != nullptr;
+  each.is_missing = false;
   if (each.is_gone || each.record.is_ignored) {
     if (seen != nullptr) locate_ignored(log, each, *seen);
     return false;
@@ -170,6 +174,7 @@ bool Catalogue::locate(Log& log, Followed& each, bool follows_change) {
   if (!each.file) table_.open(each, seen != nullptr ? seen->path : each.record.path);
   if (!each.file && seen == nullptr) {
     table_.unclaim(each);
+    each.is_missing = true;
     each.is_stale = false;
     return false;
   }
@@ -181,6 +186,15 @@ bool Catalogue::locate(Log& log, Followed& each, bool follows_change) {
     table_.update(each.record, &FileRecord::path, seen->path);
   }
   return has_changed;
+}
+
+// A gzip file does not change, but a closed one may have got the next number.
+void Catalogue::locate_gzip(Followed& each) {
+  if (!each.file) table_.open(each, each.record.path);
+  each.is_stale = false;
+  each.is_missing = !each.file;
+  if (each.is_missing) each.gzip.reset();
+  table_.spare_descriptor(each);
 }
 
 const Seen* Catalogue::find_listed(const Log& log, Followed& each) {
@@ -221,14 +235,23 @@ bool Catalogue::is_same_file(const FileRecord& record, const Seen& seen) {
   return file && fits(**file, record.content).value_or(false);
 }
 
+// A file that grows beside its archive is being decompressed, unless the archive has other lines.
+bool Catalogue::may_grow_as_log(const Log& log, const FileRecord& record, const Seen& seen) {
+  if (record.is_live || !record.own_path.empty() || !lister_.path_as_other_log(log, seen).empty())
+    return true;
+  if (lister_.matching_path(log.path, seen).empty()) return false;
+  if (archives_.find(seen.path) == Facts::Archive::none) return true;
+  const auto archived =
+      files_.open(seen.path + ".gz").and_then([](const auto& file) { return beginning_of_gzip(*file); });
+  return archived && !has_head(archived->text, record.content.head);
+}
+
 // The position of an ignored file is its size. It stays behind only if the file may be a log of its own, so that
 // the file is judged again when it has grown.
 void Catalogue::locate_ignored(const Log& log, Followed& each, const Seen& seen) {
   FileRecord& record = each.record;
   if (seen.path == record.log) return table_.retire(each, FileTable::Fate::deleted);
-  const auto may_be_log = [&] {
-    return record.is_live || !record.own_path.empty() || !lister_.path_as_other_log(log, seen).empty();
-  };
+  const auto may_be_log = [&] { return may_grow_as_log(log, record, seen); };
   const bool may_be_mapped = record.content.place < seen.info.size;
   if (seen.info != each.info || (may_be_mapped && may_be_log())) {
     const auto file = open_same(files_, seen.path, record, &each.info);
@@ -241,7 +264,7 @@ void Catalogue::locate_ignored(const Log& log, Followed& each, const Seen& seen)
         each.has_outgrown_verdict()) {
       if (lacks_size || !may_be_log())
         record.content = content_up_to(**file, each.written()).value_or(record.content);
-      if (lacks_size) table_.note_change(record);
+      lacks_size ? table_.note_change(record) : table_.touch(record.log);
     }
   }
   table_.update(record, &FileRecord::path, seen.path);
@@ -260,19 +283,23 @@ void Catalogue::tidy_up(Followed& each) {
                          look_.now - each.unchanged_since >= complete_after;
     const bool makes_way = is_idle && table_.lacks_descriptors();
     if (!is_done && !makes_way) return;
+    if (!is_seen && table_.is_awaited(each.record)) return;
     if (!is_seen)
       table_.retire(each, each.file->is_deleted() ? FileTable::Fate::deleted : FileTable::Fate::missing);
     table_.close(each);
   } else if (is_seen) {
     each.missing_since.reset();
+  } else if (!each.is_missing) {
+    // Recovery has found the file, which is closed for want of descriptors.
+    if (is_done && !table_.is_awaited(each.record)) table_.retire(each, FileTable::Fate::missing);
   } else {
     if (!each.missing_since) each.missing_since = look_.now;
-    if (look_.now - *each.missing_since < gone_after) return;
+    if (!each.is_overdue(look_)) return;
     table_.retire(each, FileTable::Fate::missing);
     // A mount point is empty or absent without its volume.
-    const bool has_neighbours =
-        !files_.names_in(std::filesystem::path(each.record.path).parent_path()).empty();
-    has_neighbours
+    const auto [folder, is_new] = has_files_.try_emplace(folder_of(each.record.path));
+    if (is_new) folder->second = !files_.names_in(folder->first).empty();
+    folder->second
         ? table_.say_lost(each, "was removed", "lost, unless the file returns")
         : table_.say_lost(each, "was removed or is not mounted", "shipped only if the file returns");
   }

@@ -4,7 +4,7 @@
 //   1. It lists the names, and examines the files that have records.
 //   2. If a log has changed, it lists that log again. A copy is made before its log is truncated, so this listing
 //      has the copy. Other names lead back to step 1.
-//   3. Arrivals gets a verdict on each unknown file, and carries it out. The log is then settled.
+//   3. Arrivals gets a verdict on each unknown file, and lets Recovery search for lost ones. The log is then settled.
 //
 // A log whose files change during step 3 stays unsettled, and is not read until a later round settles it.
 //
@@ -50,7 +50,8 @@ class Catalogue {
   // `known`: the files and patterns of an earlier run.
   Catalogue(FileSystem& files, Options options, const State& known, Say say);
 
-  void look(TimePoint now);
+  // `awaited` are the keys of the files from which batches of an earlier run have yet to be read again.
+  void look(TimePoint now, std::set<std::uint32_t> awaited);
   // From now on a look postpones nothing, because the producer is stopping.
   void expect_last_look() { look_.is_last = true; }
   // Returns true if a later look may find that a file has lines to ship.
@@ -85,6 +86,9 @@ class Catalogue {
   bool has_changed() const {
     return table_.has_changed();
   }  // since saved(), in a way that the state has to tell
+  // A save visits only the logs whose records have changed. Whoever changes a record says so by touch().
+  void touch(const Followed& each) { table_.touch(each.record.log); }
+  std::set<std::string> take_touched_logs() { return table_.take_touched_logs(); }
   void saved() { table_.saved(); }
 
  private:
@@ -94,6 +98,8 @@ class Catalogue {
   bool resume_former_files();
   bool resume(const Seen& seen);
   bool locate(Log& log, Followed& each, bool follows_change);
+  void locate_gzip(Followed& each);
+  bool may_grow_as_log(const Log& log, const FileRecord& record, const Seen& seen);
   const Seen* find_listed(const Log& log, Followed& each);
   bool is_same_file(const FileRecord& record, const Seen& seen);
   void locate_ignored(const Log& log, Followed& each, const Seen& seen);
@@ -110,11 +116,14 @@ class Catalogue {
   FileTable table_;
   Examiner examiner_;
   FactFinder finder_;
+  Recovery recovery_;
   Arrivals arrivals_;
   // No pattern names the logs of these records at present.
   std::vector<FileRecord> asleep_;
   // This look has listed these files.
   std::map<FileId, const Seen*> seen_;
+  // This look has found out whether these folders have any files.
+  std::map<std::string, bool> has_files_;
   TimePoint next_report_;
 };
 

@@ -9,8 +9,9 @@ namespace bellwether::producer::files {
 namespace {
 
 constexpr std::size_t block_bytes = std::size_t{16} * 1024;
-// Repeated searches in one file read about 32 MB of zeros a second at most.
+// Repeated searches in one file read about 32 MB of zeros a second at most, unless that would make the pause too long.
 constexpr std::uint64_t zeros_searched_per_ms = 32'000;
+constexpr std::uint64_t search_pause_ms_max = 30'000;
 
 // Returns where the hole that ends at `to` begins. A sparse file such as lastlog can have gigabytes of it.
 std::uint64_t start_of_hole(const OpenFile& file, std::uint64_t from, std::uint64_t to) {
@@ -46,7 +47,8 @@ Result<void> DataEnd::search(const OpenFile& file, const FileInfo& info, std::ui
   offset_ = *end;
   searched_ = info;
   const std::uint64_t zeros = info.size - std::min(info.size, offset_);
-  next_search_ = now + std::chrono::milliseconds(zeros / zeros_searched_per_ms);
+  next_search_ =
+      now + std::chrono::milliseconds(std::min(zeros / zeros_searched_per_ms, search_pause_ms_max));
   return {};
 }
 

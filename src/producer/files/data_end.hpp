@@ -21,6 +21,9 @@ Result<std::uint64_t> end_of_data(const OpenFile& file, std::uint64_t from, std:
 
 class DataEnd {
  public:
+  DataEnd() = default;
+  explicit DataEnd(std::uint64_t offset) : offset_(offset) {}
+
   std::uint64_t offset() const { return offset_; }
 
   // Searches backwards from the end of the file, so that data after a gap is found too. The bytes before

@@ -48,7 +48,7 @@ bool is_rotated_copy(const Facts& facts, const Match& match) {
       return match.is_contained;
     case Source::missing:
       // renamecopy has removed the log's former file.
-      return facts.name != Name::log && (match.is_unfinished || (match.was_log && !facts.predates_log));
+      return facts.name != Name::log && (match.is_unfinished || match.was_log);
     case Source::rotated:
     case Source::former:
       // Without a rotation, the file cannot be a new one that has only the header.
@@ -75,7 +75,7 @@ bool is_copy_of_missing(const Facts& facts, const Match& match) {
   if (facts.name == Name::log || match.is_open) return false;
   if (facts.skipped_as && !match.was_contained) return false;
   // An edited or decompressed rotation also begins like a log that had only its header.
-  const bool is_old = facts.resembles_predecessor || has_archive(facts) ||
+  const bool is_old = facts.resembles_predecessor || facts.archive == Archive::is_known ||
                       (facts.archive == Archive::was_removed && facts.is_backdated);
   return match.relation == Relation::same || (match.relation == Relation::longer && !is_old);
 }
@@ -83,9 +83,9 @@ bool is_copy_of_missing(const Facts& facts, const Match& match) {
 // Lines that are written between the copy and the truncation are in no file afterwards. The producer may have
 // seen and read them, so the copy can end early.
 bool is_copy_of_truncated(const Facts& facts, const Match& match) {
+  // A file that was skipped for another reason than being this log's copy needs more than the header.
+  if (facts.skipped_as == SkipReason::replacement) return match.was_contained && match.has_all();
   if (match.was_contained) return match.keeps_position || match.shared_bytes || match.is_contained;
-  // A file that was skipped for another reason needs more than the header.
-  if (facts.skipped_as == SkipReason::replacement) return false;
   if (facts.skipped_as || match.keeps_position) return match.has_all();
   return match.shared_bytes || match.is_contained;
 }

@@ -75,8 +75,10 @@ void Examiner::note_examined(Followed& each, bool log_has_writer) {
   if (has_grown && record.size > 0 && is_at_own_path(record))
     record.is_live = record.is_live || log_has_writer || !record.origin.empty();
   if (has_grown) table_.note_change(record);
+  table_.touch(record.log);
   record.content.head = examined.head;
   record.size = examined.place;
+  record.modified_ns = each.info.modified_ns;
   // A logger may still fill a gap in a preallocated file.
   record.end = each.has_trailing_zeros() ? Fingerprint() : examined.tail;
 }

@@ -49,7 +49,7 @@ void add_predecessor(const FileRecord& record, const Candidate& candidate, Facts
 bool has_been_replaced(const FileRecord& record, const Log& log) {
   return std::ranges::any_of(log.files, [&](const auto& each) {
     return each->record.key > record.key && !each->record.is_ignored &&
-           (each->is_current || each->record.path == record.path);
+           ((each->is_current && !follows_its_log(each->record)) || each->record.path == record.path);
   });
 }
 
@@ -77,6 +77,22 @@ std::optional<std::int64_t> change_of_empty_log(const Log& log, const std::strin
   const auto listed = std::ranges::find(log.listing.rotated, rotated_from, &Seen::path);
   if (listed == log.listing.rotated.end() || listed->info.size > 0) return std::nullopt;
   return listed->info.modified_ns;
+}
+
+// Returns Facts::follows_log for a matching file with a rotation's name.
+bool follows_log(const Log& log, const Seen& seen) {
+  const FileInfo& info = seen.info;
+  if (!seen.rotated_from.empty() || info.modified_ns < static_cast<std::int64_t>(info.born_ns)) return false;
+  // The logger may have compressed or removed its first file.
+  if (!log.listing.current)
+    return std::ranges::any_of(log.files, [](const auto& each) { return follows_its_log(each->record); });
+  const FileInfo& own = log.listing.current->info;
+  if (own.size == 0 || info.born_ns < own.born_ns) return false;
+  // At the first look, a rotation within the same tick of the clock is as likely.
+  if (!log.was_looked_at) return info.modified_ns > own.modified_ns;
+  const Followed* unmoved = unmoved_file(log, {});
+  return unmoved != nullptr && !unmoved->is_stale &&
+         info.modified_ns >= std::max(own.modified_ns, unmoved->info.modified_ns);
 }
 
 void add_facts_of_log(const Log& log, const Seen& seen, bool is_of_live_log, Facts& facts) {
@@ -130,8 +146,10 @@ const FileRecord* FactFinder::live_log_at(const Log& log, const Seen& seen) cons
   for (const auto& each : log.files) {
     if (is_it(each->record)) return &each->record;
   }
-  const auto former = std::ranges::find_if(table_.former().records(), is_it);
-  return former == table_.former().records().end() ? nullptr : &*former;
+  for (const FileRecord* former : table_.former().of_log(log.path)) {
+    if (is_it(*former)) return former;
+  }
+  return nullptr;
 }
 
 Result<Facts> FactFinder::facts_of(Log& log, Arrival& arrival, const Candidate& candidate, Scope scope) {
@@ -146,6 +164,7 @@ Result<Facts> FactFinder::facts_of(Log& log, Arrival& arrival, const Candidate& 
     arrival.own_path = lister_.path_as_other_log(log, seen);
     facts.name = arrival.own_path.empty() ? Facts::Name::rotation : Facts::Name::ambiguous;
     facts.is_matched = !lister_.matching_path(log.path, seen).empty();
+    facts.follows_log = facts.name == Facts::Name::rotation && facts.is_matched && follows_log(log, seen);
     facts.is_second_rotation = !seen.rotated_from.empty();
     // A log that has been missing for long counts as new, but its archives are still known.
     const bool had_archive =
@@ -159,6 +178,7 @@ Result<Facts> FactFinder::facts_of(Log& log, Arrival& arrival, const Candidate& 
       if (!facts.is_second_rotation) facts.name = Facts::Name::log;
     }
     add_facts_of_log(log, seen, arrival.live_log.has_value(), facts);
+    facts.may_have_rotated = facts.may_have_rotated && !facts.follows_log;
   }
   if (arrival.skipped != nullptr) {
     facts.skipped_as = arrival.skipped->record.skip_reason;
@@ -248,7 +268,16 @@ Result<Overlap> FactFinder::compare(const Candidate& candidate, Followed& known,
 
 Result<void> FactFinder::add_former_matches(const Log& log, const Arrival& arrival,
                                             const Candidate& candidate, Scope scope, Facts& facts) {
-  for (const FileRecord& record : table_.former().records()) {
+  std::vector<const FileRecord*> related = table_.former().of_log(log.path);
+  const auto add_namesakes = [&](const std::string& path) {
+    for (const FileRecord* record : table_.former().at_path(path)) {
+      if (record->log != log.path) related.push_back(record);
+    }
+  };
+  add_namesakes(arrival.seen.path);
+  if (arrival.own_path != arrival.seen.path) add_namesakes(arrival.own_path);
+  for (const FileRecord* former : related) {
+    const FileRecord& record = *former;
     const bool had_name = record.path == arrival.seen.path || record.path == arrival.own_path;
     if (had_name) add_predecessor(record, candidate, facts);
     if (scope == Scope::lost_records) continue;

@@ -110,6 +110,8 @@ struct Facts {
   // The log is a link that moves from one of its rotations to the next.
   bool is_behind_link = false;
   bool is_older_than_all_shipped = false;
+  // A pattern matches the rotation's name, and the file was begun and written after the log, which was not rotated.
+  bool follows_log = false;
 
   // A finished rotation had this name, and is gone.
   bool replaces_rotation = false;

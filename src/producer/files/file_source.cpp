@@ -12,13 +12,7 @@
 namespace bellwether::producer::files {
 namespace {
 
-using std::chrono::milliseconds;
 using std::chrono::steady_clock;
-
-// Between two looks at the files: short while they grow, and never so short that looking takes more than a tenth of the time.
-constexpr milliseconds pause_min{10};
-constexpr milliseconds pause_max{100};
-constexpr int looks_take_at_most = 10;
 
 // Raises the limit of descriptors as far as possible, and returns how many of them logs may have. The rest is for the state,
 // for connections, and for files that are open for a moment.
@@ -228,10 +222,7 @@ void FileSource::turn(Shipper& shipper) {
   const Result<bool> has_read = shipper.work(now);
   has_lines_awaiting_registration_ = awaits_registration_ && has_lines_to_ship(shipper);
   if (!has_read) return fail(has_read.error().what);
-  if (is_due) {
-    pause_ = *has_read ? pause_min : std::min(2 * pause_, pause_max);
-    next_look_ = now + std::max<std::chrono::nanoseconds>(pause_, looks_take_at_most * looked_for);
-  }
+  if (is_due) next_look_ = now + looked_for + pace_.pause_after(looked_for, *has_read);
   const bool is_complete = until_end_ && is_due && !*has_read && shipper.has_shipped_all();
   if (is_complete && !shipper.catalogue().is_all_read()) return fail("not everything could be shipped");
   if ((shipper.is_at_end() && !shipper.has_unsent()) || is_complete) finish();

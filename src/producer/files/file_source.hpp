@@ -17,6 +17,7 @@
 #include "base/lifetime.hpp"
 #include "client/appender.hpp"
 #include "client/source.hpp"
+#include "producer/files/look_pace.hpp"
 #include "producer/files/posix_file_system.hpp"
 #include "producer/files/shipper.hpp"
 #include "producer/files/state_file.hpp"
@@ -89,7 +90,7 @@ class FileSource : public client::Source, private Outlet {
 
   // Only for its own thread.
   TimePoint next_look_{};
-  std::chrono::milliseconds pause_{10};
+  LookPace pace_;
   bool is_finished_ = false;
   bool awaits_registration_ = true;
 

@@ -10,6 +10,7 @@
 #include <map>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "producer/files/catalogue.hpp"
 
@@ -20,8 +21,8 @@ class FileSyncer {
   // The files that the catalogue has now come from a saved state, and count as synced.
   FileSyncer(FileSystem& files, Catalogue& catalogue, Catalogue::Say say);
 
-  // Syncs what has changed in the catalogue since the previous call.
-  void sync();
+  // Syncs what has changed in these logs since the previous call.
+  void sync(const std::set<std::string>& logs);
 
  private:
   struct Synced {
@@ -31,14 +32,16 @@ class FileSyncer {
     std::uint64_t bytes = 0;
   };
 
+  void find_unsynced(const std::string& log, std::vector<const Followed*>& unsynced,
+                     std::set<std::string>& folders);
   void sync_file(const Followed& each);
   void report(const std::string& path, const Result<void>& synced);
 
   FileSystem& files_;
   Catalogue& catalogue_;
   Catalogue::Say say_;
-  // The keys are those of the files' records.
-  std::map<std::uint32_t, Synced> synced_;
+  // The keys are the paths of the logs, and then the keys of their records.
+  std::map<std::string, std::map<std::uint32_t, Synced>> synced_;
   std::set<std::string> reported_;
 };
 

@@ -59,9 +59,13 @@ class FileSystem {
   virtual std::string resolved(
       const std::string& path) = 0;  // without symbolic links; the path itself if it is not there
   virtual std::vector<std::string> names_in(const std::string& folder) = 0;
+  // Returns the names of the folders in a folder, and of the links to folders.
+  virtual std::vector<std::string> folders_in(const std::string& folder) = 0;
   // Errors: it is not there (no_such_file_or_directory), or may not be looked at.
   virtual Result<FileInfo> info(const std::string& path) = 0;
   virtual Result<std::unique_ptr<OpenFile>> open(const std::string& path) = 0;
+  // Returns the modification time that a file would get now.
+  virtual std::int64_t now_ns() = 0;
   // Makes the names in the folder durable. Succeeds if the folder is gone, may not be read, or does not support syncs.
   virtual Result<void> sync_folder(const std::string& folder) = 0;
 };

@@ -30,7 +30,8 @@ void FileTable::add_former(const FileRecord& record) {
 
 void FileTable::reserve_key(std::uint32_t key) { last_key_ = std::max(last_key_, key); }
 
-void FileTable::begin_look() {
+void FileTable::begin_look(std::set<std::uint32_t> awaited) {
+  awaited_ = std::move(awaited);
   former_files_max_ = std::max(former_files_max_, limits_.former_files_max + claims_.size());
 }
 
@@ -71,6 +72,7 @@ Followed& FileTable::add_record(Log& log, const std::string& path, const FileInf
   added.record.id = info.id;
   added.record.born_ns = info.born_ns;
   added.record.content = content;
+  added.record.modified_ns = info.modified_ns;
   added.info = info;
   added.is_listed = true;
   claim(added);
@@ -82,12 +84,21 @@ Followed& FileTable::add_record(Log& log, const std::string& path, const FileInf
 // An edit makes a finished file look new, so the file goes after the last older one, wherever that stands.
 void FileTable::insert_by_age(Log& log, std::unique_ptr<Followed> file) {
   const auto older = std::find_if(log.files.rbegin(), log.files.rend(), [&](const auto& each) {
-    return !each->record.is_ignored && !each->is_gone && each->info.modified_ns != 0 &&
-           each->info.modified_ns <= file->info.modified_ns;
+    // A file that this run has not found has the time of its record.
+    const std::int64_t time_ns =
+        each->info.modified_ns != 0 ? each->info.modified_ns : each->record.modified_ns;
+    return !each->record.is_ignored && !each->is_gone && time_ns <= file->info.modified_ns;
   });
-  // A file that this run has not found has no time, and stays in front.
-  const auto has_time = [](const auto& each) { return each->info.modified_ns != 0; };
-  log.files.insert(std::find_if(older.base(), log.files.end(), has_time), std::move(file));
+  touch(log.path);
+  log.files.insert(older.base(), std::move(file));
+}
+
+void FileTable::move_by_age(Followed& each) {
+  Log& log = logs_.at(each.record.log);
+  const auto position = std::ranges::find(log.files, &each, &std::unique_ptr<Followed>::get);
+  std::unique_ptr<Followed> moved = std::move(*position);
+  log.files.erase(position);
+  insert_by_age(log, std::move(moved));
 }
 
 void FileTable::unclaim(const Followed& each) {
@@ -104,6 +115,7 @@ void FileTable::drop(Followed& each) {
 std::size_t FileTable::erase_files(Log& log, const std::function<bool(const Followed&)>& is_unwanted) {
   return std::erase_if(log.files, [&](const auto& each) {
     if (!is_unwanted(*each)) return false;
+    touch(log.path);
     unclaim(*each);
     close(*each);
     return true;
@@ -140,8 +152,16 @@ void FileTable::say_lost(const Followed& each, const std::string& what_happened,
   note_loss();
 }
 
+Result<std::unique_ptr<OpenFile>> FileTable::open_gzip(const Followed& each) {
+  Result<std::unique_ptr<OpenFile>> file = files_.open(each.stored_path());
+  if (!file) return file;
+  if ((*file)->info().value_or(FileInfo()) != each.gzip->compressed)
+    return failure(std::errc::no_such_file_or_directory, "it was renamed");
+  return gzip_files_.open(std::move(*file), each.gzip);
+}
+
 void FileTable::open(Followed& each, const std::string& path) {
-  Result<std::unique_ptr<OpenFile>> file = open_same(files_, path, each.record);
+  Result<std::unique_ptr<OpenFile>> file = each.gzip ? open_gzip(each) : open_same(files_, path, each.record);
   if (!file) {
     each.is_stale = is_missing(file.error());
     if (each.is_stale) return;

@@ -7,6 +7,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -35,7 +36,9 @@ class FileTable {
   // These two take what the state of an earlier run has.
   void add_former(const FileRecord& record);
   void reserve_key(std::uint32_t key);
-  void begin_look();
+  // `awaited` are the keys of the files from which batches of an earlier run have yet to be read again.
+  void begin_look(std::set<std::uint32_t> awaited);
+  bool is_awaited(const FileRecord& record) const { return awaited_.contains(record.key); }
 
   FollowedLogs& logs() { return logs_; }
   const FollowedLogs& logs() const { return logs_; }
@@ -48,6 +51,7 @@ class FileTable {
   Followed& add_record(Log& log, const std::string& path, const FileInfo& info, const Content& content);
   std::uint32_t last_key() const { return last_key_; }
   void insert_by_age(Log& log, std::unique_ptr<Followed> file);
+  void move_by_age(Followed& each);
   // Marks the file as gone. Its record stays while a batch in flight needs it.
   void drop(Followed& each);
   // Drops the file, and remembers it among the former ones.
@@ -60,6 +64,7 @@ class FileTable {
   // Returns null if no record has this file.
   Followed* owner_of(const FileId& id) const;
 
+  GzipFiles& gzip_files() { return gzip_files_; }
   void open(Followed& each, const std::string& path);
   void take_descriptor(Followed& each, std::unique_ptr<OpenFile> file);
   void close(Followed& each);
@@ -74,7 +79,13 @@ class FileTable {
 
   // The state has to be saved before anything else is sent.
   void note_change() { has_changed_ = true; }
-  void note_change(const FileRecord&) { note_change(); }
+  void note_change(const FileRecord& record) {
+    note_change();
+    touch(record.log);
+  }
+  // The next save has to visit the log's records, but need not come any sooner.
+  void touch(const std::string& log) { touched_logs_.insert(log); }
+  std::set<std::string> take_touched_logs() { return std::exchange(touched_logs_, {}); }
   // Sets a field of a record, and notes the change if there is one.
   template <typename Value>
   void update(FileRecord& record, Value FileRecord::*field, const Value& value) {
@@ -84,15 +95,20 @@ class FileTable {
   void saved() { has_changed_ = false; }
 
  private:
+  Result<std::unique_ptr<OpenFile>> open_gzip(const Followed& each);
+
   FileSystem& files_;
   Limits limits_;
   FileReports& reports_;
   const Archives& archives_;
+  GzipFiles gzip_files_;
   FollowedLogs logs_;
   FormerFiles former_;
   std::size_t former_files_max_ = 0;
   // These are the records that have a file.
   std::map<FileId, Followed*> claims_;
+  std::set<std::string> touched_logs_;
+  std::set<std::uint32_t> awaited_;
   std::size_t open_files_ = 0;
   std::uint32_t last_key_ = 0;
   bool has_changed_ = false;

@@ -11,6 +11,7 @@
 
 #include "producer/files/data_end.hpp"
 #include "producer/files/file_system.hpp"
+#include "producer/files/gzip_file.hpp"
 #include "producer/files/identity.hpp"
 #include "producer/files/rotated_names.hpp"
 #include "producer/files/state.hpp"
@@ -26,9 +27,25 @@ inline bool is_current_by_name(const FileRecord& record) {
   return record.path == record.log || (record.is_live && !record.is_ignored && is_at_own_path(record));
 }
 
+// Returns true if a logger has gone on in this file after the log's own, as in app.log.1 after app.log.
+inline bool follows_its_log(const FileRecord& record) {
+  return record.is_live && !record.is_ignored && is_at_own_path(record) &&
+         !has_same_extension(record.own_path, record.log);
+}
+
+// Returns the time up to which the record accounts for the rotations of its log.
+inline std::int64_t known_until_ns(const FileRecord& record) {
+  return std::max(record.modified_ns, record.followed_ns);
+}
+
+// A rotation renames one file after the other, and a look in between may miss one.
+constexpr std::chrono::seconds gone_after{5};
+
 // Describes the look that is in progress, or else the last one.
 struct Look {
   TimePoint now;
+  // This is the same moment on the clock of the files.
+  std::int64_t now_ns = 0;
   std::uint64_t number = 0;
   // The producer is stopping, so the look postpones nothing.
   bool is_last = false;
@@ -38,6 +55,8 @@ struct Followed {
   FileRecord record;
   // Null: closed, because there is nothing to read, or because it cannot be opened.
   std::unique_ptr<OpenFile> file;
+  // If this is set, the record's lines are read from the gzip file whose name is the record's path with ".gz".
+  std::shared_ptr<const GzipContent> gzip;
   FileInfo info;  // of the last look
   DataEnd data_end;
   // The last look has found these first bytes, and this content up to the end of the data. The record gets the
@@ -50,6 +69,10 @@ struct Followed {
   bool is_current = false;
   // The last look has found the file under some name.
   bool is_listed = false;
+  // The last look has neither listed the file nor been able to open it.
+  bool is_missing = false;
+  // The record comes from a state without modification times.
+  bool lacks_times = false;
   // The inode no longer has the record's content.
   bool is_displaced = false;
   // The inode is displaced, but differs only after the position. A logger that writes the same header after a
@@ -67,6 +90,7 @@ struct Followed {
   // The file is closed only for want of descriptors, and is opened for each reading.
   bool is_put_aside = false;
 
+  std::string stored_path() const { return gzip ? record.path + ".gz" : record.path; }
   // Returns the size of the file without its trailing zeros.
   std::uint64_t written() const { return std::min(info.size, data_end.offset()); }
   bool has_trailing_zeros() const { return written() < info.size; }
@@ -74,6 +98,9 @@ struct Followed {
   bool has_more() const { return is_readable() && !is_refused && written() > record.content.place; }
   // It had the log's name when the producer was stopped, and no look has found it yet.
   bool is_looked_for() const { return missing_since && !is_gone && is_current_by_name(record); }
+  bool is_overdue(const Look& look) const {
+    return missing_since && (look.is_last || look.now - *missing_since >= gone_after);
+  }
   // Returns true if no file with a name has the record's content.
   bool is_lost() const { return is_displaced || !is_listed; }
   // Returns true for the log's own file, which is read after all others.
@@ -122,6 +149,10 @@ struct Log {
   bool was_looked_at = false;
   // The last look has accounted for every file that goes before the log's current one. Until then nothing is read.
   bool is_settled = false;
+  // If this is set, rotations after this time may have gone out of sight, and are searched for. 0 is an unknown time.
+  std::optional<std::int64_t> missed_since_ns;
+  // The searches have reported that they cannot read these files.
+  std::vector<std::string> unreadable_rotations;
 };
 
 // The keys are the paths of the logs.

@@ -30,6 +30,9 @@ class FormerFiles {
   // The oldest record comes first.
   const std::list<FileRecord>& records() const { return records_; }
   const FileRecord* find(std::uint32_t key) const;
+  // Returns the records of a log, or those that last had a path, from the oldest.
+  std::vector<const FileRecord*> of_log(const std::string& log) const { return find_all(by_log_, log); }
+  std::vector<const FileRecord*> at_path(const std::string& path) const { return find_all(by_path_, path); }
   // Returns the files that may return with this inode number.
   std::vector<const FileRecord*> with_inode(std::uint64_t inode) const;
 
@@ -37,8 +40,19 @@ class FormerFiles {
   std::set<std::uint32_t> take_changes() { return std::exchange(changes_, {}); }
 
  private:
+  // Each key has a path and the number of an add().
+  using Index = std::map<std::pair<std::string, std::uint64_t>, const FileRecord*>;
+  struct Place {
+    std::list<FileRecord>::iterator record;
+    std::uint64_t number = 0;
+  };
+  static std::vector<const FileRecord*> find_all(const Index& index, const std::string& path);
+
   std::list<FileRecord> records_;
-  std::map<std::uint32_t, std::list<FileRecord>::iterator> by_key_;
+  std::uint64_t adds_ = 0;
+  Index by_log_;
+  Index by_path_;
+  std::map<std::uint32_t, Place> by_key_;
   // Each pair has an inode number and a key.
   std::set<std::pair<std::uint64_t, std::uint32_t>> inodes_;
   std::set<std::uint32_t> changes_;

@@ -15,6 +15,7 @@ using Kind = Verdict::Kind;
 // ---- verdicts
 
 Verdict ship(Rule rule) { return {.rule = rule, .kind = Kind::ship}; }
+Verdict ship_after_log(Rule rule) { return {.rule = rule, .kind = Kind::ship, .is_written_to = true}; }
 Verdict wait(Rule rule) { return {.rule = rule, .kind = Kind::wait}; }
 
 Verdict ship_rest(Rule rule, const Match* match) {
@@ -53,6 +54,8 @@ bool may_be_own_archive(const Facts& facts) {
 // If the log may have been rotated, the name alone proves nothing: each rotation uses the numbers again, and a
 // second one on the same day uses the date. An archive that is new in that case is logrotate's.
 bool takes_former_name(const Facts& facts) {
+  // A logger that counts upward may be compressing a file that the producer sees for the first time.
+  if (facts.follows_log && facts.archive == Archive::is_new) return false;
   if (!facts.may_have_rotated) return facts.replaces_rotation || facts.archive != Archive::none;
   if (!facts.is_dated) return false;
   if (facts.archive == Archive::was_removed) return true;
@@ -72,6 +75,8 @@ bool brings_new_lines(const Facts& facts, const Match* beginning) {
 
 // At the first look, nothing tells a rotation from another log, so the patterns choose.
 Verdict classify_old_file(const Facts& facts) {
+  // A logger that counts upward has gone on from app.log to app.log.1.
+  if (facts.follows_log) return ship_after_log("old-next-file");
   // The user has asked for the files that were there before the producer.
   if (facts.is_matched) return ship("old-matched");
   // The log was rotated before the producer first saw it.
@@ -131,9 +136,9 @@ std::optional<Verdict> classify_old_lines(const Facts& facts, const Evidence& ev
     // gunzip may still be writing, and the rest must not count as growth.
     if (facts.name == Name::ambiguous && has_archive(facts) && may_be_unfinished(facts))
       return wait("being-unpacked");
-    const bool is_plain_edit = facts.name == Name::rotation && !facts.may_have_rotated &&
-                               !facts.is_second_rotation && !facts.is_log_continued &&
-                               evidence.beginning == nullptr;
+    const bool is_plain_edit = facts.name == Name::rotation && !facts.follows_log &&
+                               !facts.may_have_rotated && !facts.is_second_rotation &&
+                               !facts.is_log_continued && evidence.beginning == nullptr;
     // A user has edited a finished rotation, or decompressed an archive.
     if (!brings_new_lines(facts, evidence.beginning))
       return skip_and_report_if(!is_plain_edit, "former-name", SkipReason::replacement);
@@ -146,13 +151,16 @@ std::optional<Verdict> classify_old_lines(const Facts& facts, const Evidence& ev
 
 Verdict classify_new_lines(const Facts& facts, const Evidence& evidence) {
   const bool came_with_rotation = facts.has_grown ? facts.was_skipped_after_rotation : facts.may_have_rotated;
+  const bool may_be_log =
+      facts.name == Name::ambiguous || facts.follows_log || (facts.is_matched && facts.has_grown);
   const bool may_become_copy = evidence.longer_file != nullptr || facts.data_bytes == 0;
   // A tool may be in the middle of copying a file that is gone.
-  if (facts.name == Name::ambiguous && !came_with_rotation && may_become_copy &&
-      facts.quiet_for < complete_after)
+  if (may_be_log && !came_with_rotation && may_become_copy && facts.quiet_for < complete_after)
     return wait("may-become-copy");
   // A mirror or an archive has more of a file than the producer has seen.
   if (evidence.beginning != nullptr) return ship_rest("longer-copy", evidence.beginning);
+  // A logger that counts upward has gone on from app.log to app.log.1.
+  if (facts.follows_log) return ship_after_log("next-file");
   // The log was filled and rotated between two looks.
   if (came_with_rotation) return ship("missed-rotation");
   // The log is a link, and its logger has begun the next file.
@@ -160,7 +168,7 @@ Verdict classify_new_lines(const Facts& facts, const Evidence& evidence) {
   // Another logger writes to a name such as app.1.log.
   if (facts.name == Name::ambiguous) return {.rule = "own-log", .kind = Kind::ship_as_own_log};
   // A logger writes to a file that was skipped.
-  if (facts.has_grown) return ship("grown");
+  if (facts.has_grown) return facts.is_matched ? ship_after_log("grown") : ship("grown");
   const bool may_be_rotation = facts.is_beside_empty_log || facts.is_log_continued;
   // The log was empty or was replaced by an equal file, which can hide a rotation.
   if (may_be_rotation && !facts.is_backdated) return ship("possible-rotation");

@@ -26,7 +26,8 @@ enum class Inode { same, other, same_if_content_fits };
 Inode compare_inodes(const FileRecord& record, const FileInfo& info);
 
 // The rules are tried in this order.
-constexpr auto rule_names = std::to_array<std::string_view>({"old-matched",
+constexpr auto rule_names = std::to_array<std::string_view>({"old-next-file",
+                                                             "old-matched",
                                                              "old-unmatched",
                                                              "replaced",
                                                              "copytruncate",
@@ -48,6 +49,7 @@ constexpr auto rule_names = std::to_array<std::string_view>({"old-matched",
                                                              "before-link",
                                                              "may-become-copy",
                                                              "longer-copy",
+                                                             "next-file",
                                                              "missed-rotation",
                                                              "behind-link",
                                                              "own-log",
@@ -84,6 +86,8 @@ struct Verdict {
   SkipReason reason = SkipReason::unknown;
   // The verdict leaves out bytes that may never have been shipped, so the producer names the file.
   bool is_doubtful = false;
+  // A logger writes to the shipped file although it has a rotation's name, so it is read after the log.
+  bool is_written_to = false;
 };
 
 Verdict classify(const Facts& facts);

@@ -255,8 +255,8 @@ Skipped Lister::describe_skipped(const Log& log, const FileRecord& record, const
       reason = "it has appeared without a rotation of " + log.path;
       break;
   }
-  if (!path_as_other_log(log, seen).empty()) reason += "; it is shipped if it gets new lines";
   const std::string matching = matching_path(log.path, seen);
+  if (!matching.empty()) reason += "; it is shipped if it gets new lines";
   return {record.id, matching.empty() ? seen.path : matching, reason, record.key};
 }
 

@@ -6,6 +6,8 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <chrono>
+#include <ctime>
 #include <filesystem>
 
 #include "producer/files/patterns.hpp"
@@ -108,6 +110,23 @@ std::vector<std::string> PosixFileSystem::names_in(const std::string& folder) {
   for (std::filesystem::directory_iterator at(folder, error), end; !error && at != end; at.increment(error))
     names.push_back(at->path().filename().string());
   return names;
+}
+
+std::vector<std::string> PosixFileSystem::folders_in(const std::string& folder) {
+  std::error_code error;
+  std::vector<std::string> names;
+  for (std::filesystem::directory_iterator at(folder, error), end; !error && at != end; at.increment(error)) {
+    std::error_code ignored;
+    if (at->is_directory(ignored)) names.push_back(at->path().filename().string());
+  }
+  return names;
+}
+
+// The kernel stamps files with the coarse clock.
+std::int64_t PosixFileSystem::now_ns() {
+  timespec now{};
+  ::clock_gettime(CLOCK_REALTIME_COARSE, &now);
+  return std::chrono::nanoseconds(std::chrono::seconds(now.tv_sec)).count() + now.tv_nsec;
 }
 
 Result<FileInfo> PosixFileSystem::info(const std::string& path) { return info_of(AT_FDCWD, path.c_str(), 0); }

@@ -53,6 +53,20 @@ bool is_dated(std::string_view name, std::string_view log) {
   return count_digits(name) - count_digits(log) >= digits_of_a_date;
 }
 
+bool begins_with_year(std::string_view name, std::string_view log) {
+  name.remove_prefix(static_cast<std::size_t>(std::ranges::mismatch(name, log).in1 - name.begin()));
+  name.remove_prefix(std::min(name.size(), name.find_first_of(digits)));
+  return name.starts_with("20") && count_digits(name.substr(0, 4)) == 4;
+}
+
+bool differ_in_digits(std::string left, std::string right) {
+  const bool is_same = left == right;
+  const auto is_digit = [](char each) { return each >= '0' && each <= '9'; };
+  std::erase_if(left, is_digit);
+  std::erase_if(right, is_digit);
+  return left == right && !is_same;
+}
+
 std::string folder_of(std::string_view path) {
   const auto slash = path.rfind('/');
   if (slash == std::string_view::npos) return ".";

@@ -18,6 +18,16 @@ bool has_same_extension(std::string_view path, std::string_view other);
 // Returns true if the name has at least as many more digits than that of its log as a date has.
 bool is_dated(std::string_view name, std::string_view log);
 
+// Returns true if the first digits that the name has beyond those of its log are a year of this century.
+bool begins_with_year(std::string_view name, std::string_view log);
+
+// Returns true if the names are of one series, as app.log.2 and app.log.10 are.
+bool differ_in_digits(std::string left, std::string right);
+// Orders names that differ in a number: app.log.9 is lower than app.log.10.
+inline bool is_lower(std::string_view left, std::string_view right) {
+  return left.size() != right.size() ? left.size() < right.size() : left < right;
+}
+
 std::string folder_of(std::string_view path);
 std::string name_of(std::string_view path);
 std::string in_folder(const std::string& folder, const std::string& name);

@@ -14,6 +14,10 @@ namespace {
 // An answer that is not in the state costs only a question after a restart. So answers alone are written seldom.
 constexpr std::chrono::seconds answers_saved_every{1};
 
+bool has_bytes_to_read(const Log& log) {
+  return std::ranges::any_of(log.files, [](const auto& file) { return file->has_more(); });
+}
+
 }  // namespace
 
 Shipper::Shipper(FileSystem& files, StateStore& store, Outlet& outlet, ShipperOptions options, State state,
@@ -65,19 +69,27 @@ void Shipper::close() { (void)writer_.fold_updates(); }
 
 // A shipper that has not reached the cluster yet waits for it only if there is something to ship.
 bool Shipper::is_drained() {
-  const auto has_more = [](const auto& log) {
-    return std::ranges::any_of(log.second.files, [](const auto& file) { return file->has_more(); });
-  };
-  return groups_.empty() && (is_ready_ || std::ranges::none_of(catalogue_.logs(), has_more));
+  const auto has_more = [](const auto& log) { return has_bytes_to_read(*log.second); };
+  return groups_.empty() && !has_unsettled_log_ && (is_ready_ || std::ranges::none_of(due_logs_, has_more));
 }
 
 void Shipper::look(TimePoint now) {
-  // A file that keeps growing must not delay the stop.
-  if (is_draining_ && is_ready_) return;
-  catalogue_.look(now);
+  // A file that keeps growing must not delay the stop. Only a rotation in progress is waited for.
+  if (is_draining_ && is_ready_ && !has_unsettled_log_) return;
+  due_logs_.clear();
   std::set<std::uint32_t> needed;
-  for (const Group& group : groups_) needed.insert(group.record.file);
+  std::set<std::uint32_t> awaited;
+  for (const Group& group : groups_) {
+    needed.insert(group.record.file);
+    if (!group.is_sent && group.messages.empty()) awaited.insert(group.record.file);
+  }
+  catalogue_.look(now, std::move(awaited));
   if (catalogue_.forget_gone_files(needed)) forget_partitions();
+  has_unsettled_log_ = false;
+  for (auto& [path, log] : catalogue_.logs()) {
+    has_unsettled_log_ = has_unsettled_log_ || !log.is_settled;
+    if (!log.is_settled || has_bytes_to_read(log)) due_logs_.emplace_hint(due_logs_.end(), path, &log);
+  }
 }
 
 // Files that a pattern matches may come and go without end, so their partitions are forgotten with them.
@@ -278,17 +290,22 @@ bool Shipper::has_room() const {
 bool Shipper::read_files(TimePoint now) {
   is_held_up_ = false;
   bool has_read = false;
-  auto& logs = catalogue_.logs();
-  auto log = logs.lower_bound(next_log_);
-  for (std::size_t without_news = 0; without_news < logs.size(); ++log) {
-    if (log == logs.end()) log = logs.begin();
+  auto log = due_logs_.lower_bound(next_log_);
+  for (std::size_t without_news = 0; without_news < due_logs_.size();) {
+    if (log == due_logs_.end()) log = due_logs_.begin();
     if (is_at_end() || !has_room()) {
       next_log_ = log->first;
       return has_read;
     }
-    const bool has_news = !awaits_partition(log->first) && read_from(log->second, now);
-    without_news = has_news ? 0 : without_news + 1;
+    const bool has_news = !awaits_partition(log->second->path) && read_from(*log->second, now);
     has_read = has_read || has_news;
+    if (has_news) without_news = 0;
+    if (log->second->is_settled && !has_bytes_to_read(*log->second)) {
+      log = due_logs_.erase(log);
+      continue;
+    }
+    if (!has_news) without_news += 1;
+    ++log;
   }
   next_log_.clear();
   return has_read;
@@ -304,7 +321,7 @@ bool Shipper::read_from(Log& log, TimePoint now) {
   for (const auto& each : log.files) {
     misses_older_file = misses_older_file || each->is_looked_for();
     if (!each->has_more()) continue;
-    if (misses_older_file || !catalogue_.reopen(*each)) {
+    if (misses_older_file || (each->gzip && !may_decompress(*each)) || !catalogue_.reopen(*each)) {
       is_held_up_ = true;
       return false;
     }
@@ -321,6 +338,20 @@ bool Shipper::read_from(Log& log, TimePoint now) {
   return false;
 }
 
+// One gzip file is read at a time, because each change to another one decompresses that from its beginning.
+bool Shipper::may_decompress(const Followed& each) {
+  const auto log = catalogue_.logs().find(decompressed_log_);
+  const auto is_in_progress = [&](const auto& other) {
+    return other->record.key == decompressed_key_ && other->gzip && other->has_more();
+  };
+  if (log != catalogue_.logs().end() && log->first != each.record.log &&
+      std::ranges::any_of(log->second.files, is_in_progress))
+    return false;
+  decompressed_log_ = each.record.log;
+  decompressed_key_ = each.record.key;
+  return true;
+}
+
 bool Shipper::take_piece(Followed& each, TimePoint now) {
   GroupReader::Request request;
   request.content = each.record.content;
@@ -334,6 +365,7 @@ bool Shipper::take_piece(Followed& each, TimePoint now) {
   Result<std::optional<Piece>> read = reader_.next(*each.file, request);
   if (!read) return on_unreadable(each, read.error()), false;
   if (!catalogue_.is_as_examined(each)) return false;
+  if (*read || each.record.end.bytes > 0) catalogue_.touch(each);
   if (!*read) {
     // A logger may take back an unfinished line, such as the last bracket of a JSON array, and that is no truncation.
     each.record.end = {};
@@ -369,6 +401,8 @@ void Shipper::on_unreadable(Followed& each, const Error& error) {
     return;
   }
   each.is_refused = error.code == std::errc::not_supported;
+  // A gzip file that cannot be read must not hold up the others.
+  decompressed_log_.clear();
   catalogue_.on_problem(each.record.path, each.is_refused ? error.what : "cannot be read: " + error.what);
 }
 
@@ -385,8 +419,9 @@ State Shipper::progress() const {
 }
 
 bool Shipper::save() {
-  syncer_.sync();
-  const Result<void> saved = writer_.save(progress());
+  const std::set<std::string> logs = catalogue_.take_touched_logs();
+  syncer_.sync(logs);
+  const Result<void> saved = writer_.save(progress(), logs);
   const std::string problem = saved ? std::string() : saved.error().what;
   if (problem != save_problem_ && !saved) say_("nothing is sent until the state can be written: " + problem);
   if (problem != save_problem_ && saved) say_("the state can be written again");

@@ -17,6 +17,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <string_view>
 
 #include "client/appender.hpp"
 #include "producer/files/catalogue.hpp"
@@ -99,6 +100,7 @@ class Shipper {
   Found read_again(Group& group, Followed* file);
   bool read_files(TimePoint now);
   bool read_from(Log& log, TimePoint now);
+  bool may_decompress(const Followed& each);
   bool take_piece(Followed& each, TimePoint now);
   void on_unreadable(Followed& each, const Error& error);
   bool has_room() const;
@@ -126,8 +128,14 @@ class Shipper {
   std::size_t unsent_ = 0;
   std::size_t bytes_ = 0;
   std::uint64_t lines_left_;
+  // The last look has left these logs unsettled, or with bytes to read. The others cost a turn nothing.
+  std::map<std::string_view, Log*> due_logs_;
+  bool has_unsettled_log_ = false;
   // The space for batches ran out before this log file was read, so it has the next turn.
   std::string next_log_;
+  // These name the gzip file that was read last.
+  std::string decompressed_log_;
+  std::uint32_t decompressed_key_ = 0;
   std::map<std::string, std::uint32_t> partitions_;
   StateWriter writer_;
 

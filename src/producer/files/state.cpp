@@ -78,6 +78,8 @@ std::string text_of(const FileRecord& file, const std::string& prefix) {
   if (file.own_path != file.origin) text += prefix + "#own " + escaped(file.own_path) + "\n";
   if (file.born_ns != 0) text += prefix + words({{"#born", file.born_ns}}) + "\n";
   if (file.size != 0) text += prefix + words({{"#size", file.size}}) + " " + text_of(file.end) + "\n";
+  if (file.modified_ns != 0) text += prefix + "#modified " + std::to_string(file.modified_ns) + "\n";
+  if (file.followed_ns != 0) text += prefix + "#followed " + std::to_string(file.followed_ns) + "\n";
   if (file.was_vacated) text += prefix + "#vacated\n";
   if (file.is_live) text += prefix + "#live\n";
   if (file.skip_reason != SkipReason::unknown)
@@ -201,6 +203,8 @@ bool read_line_of_file(std::string_view text, std::vector<FileRecord>& files) {
   if (kind == "#own") files.back().own_path = unescaped(line.rest());
   if (kind == "#born") line.number(files.back().born_ns);
   if (kind == "#size") read_size(line, files.back());
+  if (kind == "#modified") line.number(files.back().modified_ns);
+  if (kind == "#followed") line.number(files.back().followed_ns);
   if (kind == "#vacated") files.back().was_vacated = true;
   if (kind == "#live") files.back().is_live = true;
   if (const auto reason = std::ranges::find(skip_reasons, line.rest());

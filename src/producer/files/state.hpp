@@ -51,6 +51,10 @@ struct FileRecord {
   // The file's data ended here at the last look, with these bytes. The state of an earlier release has neither.
   std::uint64_t size = 0;
   Fingerprint end;
+  // The file was last changed at this time or later. It is 0 in the state of an earlier release.
+  std::int64_t modified_ns = 0;
+  // The producer began to follow the log at this time, with this file. Older archives are never shipped.
+  std::int64_t followed_ns = 0;
   // The file has grown under its own path, so it is a log and no finished rotation.
   // An ignored file with this mark is judged again when it grows, whatever its name.
   bool is_live = false;

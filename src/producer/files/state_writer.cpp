@@ -1,5 +1,6 @@
 #include "producer/files/state_writer.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace bellwether::producer::files {
@@ -10,8 +11,8 @@ constexpr std::size_t small_state_bytes_max = 4096;
 
 }  // namespace
 
-Result<void> StateWriter::save(State progress) {
-  const StateUpdate update = take_changes(progress);
+Result<void> StateWriter::save(State progress, const std::set<std::string>& logs) {
+  const StateUpdate update = take_changes(progress, logs);
   if (appendable_bytes_ > 0) {
     const std::string text = to_text(update);
     if (text.size() <= appendable_bytes_ && store_.append(text)) {
@@ -39,10 +40,10 @@ Result<void> StateWriter::fold_updates() {
   return parse_state(*text).and_then([&](const State& state) { return store_.save(to_text(state)); });
 }
 
-StateUpdate StateWriter::take_changes(const State& progress) {
+StateUpdate StateWriter::take_changes(const State& progress, const std::set<std::string>& logs) {
   StateUpdate update;
   update.changed = progress;
-  take_changed_files(update);
+  for (const std::string& log : logs) take_changed_files(log, update);
   for (const std::uint32_t key : catalogue_.former().take_changes()) {
     const FileRecord* record = catalogue_.former().find(key);
     record != nullptr ? update.changed.former.push_back(*record) : update.dropped_former.push_back(key);
@@ -62,23 +63,26 @@ StateUpdate StateWriter::take_changes(const State& progress) {
   return update;
 }
 
-void StateWriter::take_changed_files(StateUpdate& update) {
-  auto earlier = std::exchange(saved_, {});
-  for (const auto& [path, log] : catalogue_.logs()) {
-    bool is_reordered = false;
-    std::uint32_t after = 0;
-    for (const auto& each : log.files) {
-      const FileRecord& record = each->record;
-      saved_.insert(earlier.extract(record.key));
-      Saved& saved = saved_[record.key];
-      if (saved.record != record) update.changed.files.push_back(saved.record = record);
-      is_reordered = is_reordered || saved.after != after;
-      saved.after = std::exchange(after, record.key);
-    }
-    if (!is_reordered) continue;
-    for (const auto& each : log.files) update.order.push_back(each->record.key);
+void StateWriter::take_changed_files(const std::string& path, StateUpdate& update) {
+  std::vector<FileRecord> records;
+  if (const auto log = catalogue_.logs().find(path); log != catalogue_.logs().end()) {
+    for (const auto& each : log->second.files) records.push_back(each->record);
   }
-  for (const auto& [key, saved] : earlier) update.dropped_files.push_back(key);
+  std::vector<FileRecord>& saved = saved_[path];
+  std::map<std::uint32_t, const FileRecord*> earlier;
+  for (const FileRecord& record : saved) earlier[record.key] = &record;
+  for (const FileRecord& record : records) {
+    const auto found = earlier.extract(record.key);
+    if (!found || *found.mapped() != record) update.changed.files.push_back(record);
+  }
+  for (const auto& [key, record] : earlier) update.dropped_files.push_back(key);
+  // An update adds new records at the end, and leaves the others where they are.
+  std::erase_if(saved, [&](const FileRecord& record) { return earlier.contains(record.key); });
+  if (!std::ranges::starts_with(records, saved, {}, &FileRecord::key, &FileRecord::key)) {
+    for (const FileRecord& record : records) update.order.push_back(record.key);
+  }
+  saved = std::move(records);
+  if (saved.empty()) saved_.erase(path);
 }
 
 }  // namespace bellwether::producer::files

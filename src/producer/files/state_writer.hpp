@@ -8,6 +8,7 @@
 #include <map>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "producer/files/catalogue.hpp"
 #include "producer/files/state.hpp"
@@ -34,25 +35,21 @@ class StateWriter {
 
   void on_partition_changed(const std::string& log) { changed_partitions_.insert(log); }
   // `progress` has the destination, the producer and its batches. The writer adds the files and partitions.
-  Result<void> save(State progress);
+  // Only the files of `logs` have changed since the previous call.
+  Result<void> save(State progress, const std::set<std::string>& logs);
   // Rewrites the saved state in format 1, which older releases can read and users can edit.
   Result<void> fold_updates();
 
  private:
-  struct Saved {
-    FileRecord record;
-    // This is the key of the next older file of the same log, or 0.
-    std::uint32_t after = 0;
-  };
-
-  StateUpdate take_changes(const State& progress);
-  void take_changed_files(StateUpdate& update);
+  StateUpdate take_changes(const State& progress, const std::set<std::string>& logs);
+  void take_changed_files(const std::string& path, StateUpdate& update);
   Result<void> replace(State state);
 
   StateStore& store_;
   Catalogue& catalogue_;
   const Partitions& partitions_;
-  std::map<std::uint32_t, Saved> saved_;
+  // These are the records of each log as the state has them, from the oldest.
+  std::map<std::string, std::vector<FileRecord>> saved_;
   std::set<std::string> changed_partitions_;
   // So many bytes may still be appended. A run begins with none, because the state may end in a torn update.
   std::size_t appendable_bytes_ = 0;

@@ -112,7 +112,7 @@ TEST(FileIdentity, AfterARotationOnlyADatedNameWithSimilarContentShowsAnEdit) {
   EXPECT_EQ(classify(facts).reason, SkipReason::replacement);
 }
 
-TEST(FileIdentity, AnotherExtensionIsNeverALog) {
+TEST(FileIdentity, AnotherExtensionNeedsASignOfALogger) {
   Facts facts = beside_log();
   facts.name = Name::rotation;
   EXPECT_EQ(classify(facts).reason, SkipReason::stray);

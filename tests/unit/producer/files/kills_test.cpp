@@ -70,9 +70,10 @@ class History {
   void set_up_shipper() {
     auto& options = shipping_.options;
     options.limits.group_bytes = world_.one_in(3) ? 64 : 200;
-    options.files.patterns = {"/log/app.log", "/log/w*.log", "/log/job-*.log"};
+    options.files.patterns = {"/log/app.log", "/log/w*.log", "/log/job-*.log", "/log/up*"};
     if (world_.one_in(4)) options.files.patterns.push_back("/log/web.log.*[0-9]");
     options.files.from_end = world_.one_in(6);
+    options.files.debug = [this](const std::string& text) { world_.told += "     " + text + "\n"; };
     options.has_name = world_.one_in(3);
     // Lines that are gone from every file cannot be sent again. What follows them goes out under a new producer,
     // and must not meet packets of the former one.
@@ -98,6 +99,14 @@ class History {
     return header;
   }
 
+  // A header that fills the head makes every file of the log pass for the copy of a lost one.
+  void choose_storage(Logger& logger) {
+    if (logger.header.size() >= head_bytes_max) return;
+    if (logger.style == Style::renamecopy && !logger.header.empty()) return;
+    logger.compresses = world_.one_in(3);
+    logger.has_olddir = world_.one_in(3);
+  }
+
   void add_loggers() {
     const auto any_style = [&] {
       return std::array{Style::create,       Style::create,     Style::copytruncate,
@@ -110,21 +119,27 @@ class History {
       const Style own_style = any_style();
       const auto own_names = static_cast<Names>(world_.pick(4));
       loggers_.emplace_back(world_, "/log/app.log", own_style, own_names, any_header("app"));
+      choose_storage(loggers_.back());
     }
     loggers_.emplace_back(world_, "/log/web.log", style, names, header);
+    Logger& web = loggers_.back();
     if (names != Names::number_inside && world_.one_in(3)) {
       const Style own_style = world_.one_in(2) ? Style::create : Style::copytruncate;
       loggers_.emplace_back(world_, "/log/web.1.log", own_style, Names::number_last, header);
     }
     if (names != Names::date_inside && world_.one_in(3))
       loggers_.emplace_back(world_, "/log/web.log", Style::daily, Names::date_inside, header);
+    // Another log's file with the same header can pass for the copy of web.log, if the true copy is out of sight.
+    if (header.empty() || &web == &loggers_.back()) choose_storage(web);
     if (world_.one_in(6))
       loggers_.emplace_back(world_, "/log/job.log", Style::daily, Names::date_inside, any_header("job"));
+    if (world_.one_in(4))
+      loggers_.emplace_back(world_, "/log/up.log", Style::upward, Names::number_last, any_header("up"));
   }
 
   void make_old_files() {
     for (Logger& logger : loggers_) {
-      const bool is_main = logger.style != Style::daily && logger.path != "/log/web.1.log";
+      const bool is_main = !logger.renames_nothing() && logger.path != "/log/web.1.log";
       if (!is_main && world_.one_in(2)) continue;
       for (int rotations = world_.pick(3); rotations > 0; --rotations) {
         logger.write();
@@ -134,7 +149,8 @@ class History {
       logger.write();
       logger.end_line();
       for (Generation& file : logger.generations) {
-        if (!shipping_.options.files.from_end && is_named_by(shipping_.options.files.patterns, file.path))
+        if (!shipping_.options.files.from_end && !file.archive &&
+            is_named_by(shipping_.options.files.patterns, file.path))
           continue;
         for (const Generation::Line& line : file.lines) unwanted_.insert(line.text);
       }
@@ -263,8 +279,10 @@ class History {
     // A file with a long header can be taken for the successor of one that is gone.
     bool follows_lost_file = false;
     for (const Generation& file : logger.generations) {
-      // Each daily file may be a log of its own.
-      if (logger.style == Style::daily) previous = -1;
+      // Each daily file may be a log of its own, and so may each counted one once the first is gone.
+      if (logger.style == Style::daily ||
+          (logger.style == Style::upward && logger.generations.front().is_destroyed))
+        previous = -1;
       for (const Generation::Line& line : file.lines) {
         const auto stored = positions_.find(line.text);
         if (stored == positions_.end()) {

@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "gzipped.hpp"
 #include "memory_files.hpp"
 #include "producer/files/content.hpp"
 #include "producer/files/rotated_names.hpp"
@@ -58,7 +59,8 @@ struct Generation {
 
 class Logger {
  public:
-  enum class Style { create, copytruncate, renamecopy, recreate, daily };
+  // A logger that counts upward goes on in app.log.1 when app.log is full, and renames nothing.
+  enum class Style { create, copytruncate, renamecopy, recreate, daily, upward };
   // app.log.1, app.log-20270101, app.1.log and app-20270101.log.
   enum class Names { number_last, date_last, number_inside, date_inside };
 
@@ -75,6 +77,11 @@ class Logger {
   const std::string header;
   // The oldest comes first, and the logger writes into the last one.
   std::list<Generation> generations;
+  // These are logrotate's `compress` without `delaycompress`, and `olddir`. Neither may cost a line.
+  bool compresses = false;
+  bool has_olddir = false;
+
+  bool renames_nothing() const { return style == Style::daily || style == Style::upward; }
 
   // The log of such a job may have only its short header, which is the beginning of the next log.
   bool is_nightly_job() const {
@@ -95,12 +102,12 @@ class Logger {
   void write() {
     if (is_paused_ || (is_edit_unseen() && is_blank())) return;
     // A rotated file that gets its first lines late looks like another log.
-    if (is_open_ && is_blank() && style != Style::daily && generations.back().path != path) return;
+    if (is_open_ && is_blank() && !renames_nothing() && generations.back().path != path) return;
     Generation& current = open();
-    const std::string name = style == Style::daily ? rotated_name(day_) : path;
+    const std::string name = current_name();
     world_.tell("write " + current.path + " from line " + std::to_string(written_) + " of " + name);
     const bool grows = !current.lines.empty() && current.lines.front().written_at <= world_.seen_until;
-    if (grows && style == Style::daily) current.may_be_skipped = false;
+    if (grows && renames_nothing()) current.may_be_skipped = false;
     // A file that is named like a rotation keeps an unfinished line only once the shipper knows it to be a log.
     const bool may_stop_inside_line =
         (grows && current.opened_at < world_.started_at) || !is_named_like_rotation(name);
@@ -122,23 +129,14 @@ class Logger {
   // ---- These begin a piece of work, unless the shipper could not tell it from another one (docs/internals/producer.md).
 
   void rotate() {
-    if (is_busy() || !is_open_ || (is_edit_unseen() && style != Style::daily)) return;
-    if (style == Style::daily) return later("next day", [this] { close(), day_ += 1; });
+    if (is_busy() || !is_open_ || (is_edit_unseen() && !renames_nothing())) return;
+    if (renames_nothing()) return later("next file", [this] { close(), day_ += 1; });
     if (style == Style::recreate) return recreate();
-    if (style == Style::renamecopy && !(is_seen() && has_seen_lines())) return;
-    if (!has_seen_lines() && !is_known_by_name()) return;
+    if (!has_seen_lines() && (style == Style::renamecopy || !is_known_by_name())) return;
     make_way();
     const std::string name = rotated_name(is_dated() ? ++day_ : 1);
-    if (style == Style::copytruncate) return copy_and_truncate(name);
-    Generation* old = &generations.back();
-    later("rename " + path, [=, this] { move(*old, style == Style::create ? name : path + ".tmp"); });
-    if (style == Style::renamecopy || world_.one_in(2))
-      later("create " + path, [this] { files().create(path); });
-    later("reopen " + path, [this] { close(), world_.one_in(2) ? (void)open() : void(); });
-    if (style == Style::create) return;
-    later("create " + name, [=, this] { files().create(name); });
-    later("copy to " + name, [=, this] { files().append(name, files().text(old->path)); });
-    later("remove " + path + ".tmp", [=, this] { files().remove(old->path), place(*old, name); });
+    style == Style::copytruncate ? copy_and_truncate(name) : rename_and_create(name);
+    if (compresses) gzip(&generations.back(), name);
   }
 
   void compress() {
@@ -149,20 +147,14 @@ class Logger {
     if (is_current(*file)) close();
     // The logger would otherwise open the file that gzip is about to remove.
     is_paused_ = style == Style::daily;
-    later("create " + file->path + ".gz", [=, this] { files().append(file->path + ".gz", "\x1f\x8b"); });
-    later("remove " + file->path, [=, this] {
-      file->archive = files().text(file->path);
-      files().modified_ns(file->path + ".gz") = files().modified_ns(file->path);
-      files().remove(file->path);
-      destroy(*file);
-      is_paused_ = false;
-    });
+    gzip(file, file->path);
   }
 
   void decompress() {
     Generation* file = any(true);
-    if (is_busy() || file == nullptr || !may_edit() || files().exists(file->path)) return;
-    if (style == Style::daily && file->path == rotated_name(day_)) return;
+    if (is_busy() || file == nullptr || !may_edit() || files().exists(file->path) || has_olddir) return;
+    if (renames_nothing() && file->path == current_name()) return;
+    if (style == Style::upward && file != &generations.front() && generations.front().is_destroyed) return;
     const std::string name = file->path;
     file->was_rewritten = is_editing_ = true;
     later("create " + name, [=, this] { files().create(name); });
@@ -172,13 +164,14 @@ class Logger {
       files().modified_ns(name) = files().modified_ns(name + ".gz");
       files().remove(name + ".gz");
       file->archive.reset();
+      destroy(*file);
     });
   }
 
   void edit() {
     Generation* file = any(false);
-    if (is_busy() || file == nullptr || !world_.may_destroy || !may_edit() || style == Style::daily) return;
-    if (file->lines.empty() || !is_anchored()) return;
+    if (is_busy() || file == nullptr || !world_.may_destroy || !may_edit() || renames_nothing()) return;
+    if (file->lines.empty() || !is_anchored() || has_olddir || (compresses && !header.empty())) return;
     const std::string line = file->lines[world_.pick(static_cast<int>(file->lines.size()))].text + "\n";
     std::string text = files().text(file->path);
     if (const auto at = text.find(line); at != std::string::npos) text.erase(at, line.size());
@@ -193,7 +186,7 @@ class Logger {
     const auto oldest =
         std::ranges::find_if(generations, [](const auto& each) { return !each.path.empty(); });
     if (is_busy() || oldest == generations.end() || is_current(*oldest) || !world_.may_destroy) return;
-    if (is_edit_unseen() || (style == Style::daily && oldest->path == rotated_name(day_))) return;
+    if (is_edit_unseen() || (renames_nothing() && oldest->path == current_name())) return;
     later("remove " + oldest->path, [=, this] {
       files().remove(oldest->archive ? oldest->path + ".gz" : oldest->path);
       destroy(*oldest);
@@ -252,7 +245,11 @@ class Logger {
     const std::string mark =
         is_dated() ? "-" + std::to_string(20270100 + number) : "." + std::to_string(number);
     const bool is_last = names == Names::number_last || names == Names::date_last;
-    return is_last ? path + mark : std::string(path).insert(path.rfind('.'), mark);
+    const std::string base = has_olddir ? folder_of(path) + "/old/" + name_of(path) : path;
+    return is_last ? base + mark : std::string(base).insert(base.rfind('.'), mark);
+  }
+  std::string current_name() const {
+    return style == Style::daily || (style == Style::upward && day_ > 0) ? rotated_name(day_) : path;
   }
 
   void later(const std::string& what, std::function<void()> work) {
@@ -273,7 +270,7 @@ class Logger {
     const bool follows_skipped = is_named_like_rotation(path) && !generations.empty() &&
                                  (generations.back().may_be_skipped || generations.back().is_destroyed);
     Generation& current = generations.emplace_back();
-    place(current, style == Style::daily ? rotated_name(day_) : path);
+    place(current, current_name());
     current.may_be_skipped = style == Style::daily ? files().exists(current.path + ".gz") : follows_skipped;
     world_.tell("open " + current.path);
     current.opened_at = world_.clock;
@@ -308,6 +305,34 @@ class Logger {
     }
   }
 
+  void gzip(Generation* file, const std::string& name) {
+    later("create " + name + ".gz", [=, this] { files().append(name + ".gz", "\x1f\x8b"); });
+    later("remove " + name, [=, this] {
+      file->archive = files().text(name);
+      files().append(name + ".gz", gzipped(*file->archive).substr(2));
+      files().modified_ns(name + ".gz") = files().modified_ns(name);
+      files().remove(name);
+      file->names.insert(name + ".gz");
+      if (!compresses) destroy(*file);
+      // Only the loss of another file makes the shipper search for a file that it has never seen.
+      if (!compresses && !file->lines.empty() && file->lines.front().written_at > world_.seen_until)
+        file->was_rewritten = true;
+      is_paused_ = false;
+    });
+  }
+
+  void rename_and_create(const std::string& name) {
+    Generation* old = &generations.back();
+    later("rename " + path, [=, this] { move(*old, style == Style::create ? name : path + ".tmp"); });
+    if (style == Style::renamecopy || compresses || has_olddir || world_.one_in(2))
+      later("create " + path, [this] { files().create(path); });
+    later("reopen " + path, [this] { close(), world_.one_in(2) ? (void)open() : void(); });
+    if (style == Style::create) return;
+    later("create " + name, [=, this] { files().create(name); });
+    later("copy to " + name, [=, this] { files().append(name, files().text(old->path)); });
+    later("remove " + path + ".tmp", [=, this] { files().remove(old->path), place(*old, name); });
+  }
+
   void copy_and_truncate(const std::string& name) {
     Generation* old = &generations.back();
     const auto copy = [=, this](std::size_t bytes) {
@@ -325,7 +350,9 @@ class Logger {
     later("truncate " + path, [=, this] {
       close();
       files().truncate(path);
-      destroy(*old, *copied);
+      // A copy that lacks the last lines may not be recognized out of sight.
+      const bool is_doubtful = (compresses || has_olddir) && *copied < old->lines.size();
+      destroy(*old, is_doubtful ? 0 : *copied);
       place(*old, name);
       is_paused_ = false;
     });

@@ -79,6 +79,7 @@ class MemoryFiles : public FileSystem {
     names_ = durable_names_.value();
     for (const auto& [path, file] : names_) file->text = file->durable_text;
   }
+  std::size_t bytes_read = 0;
   int syncs = 0;
   bool syncs_fail = false;
 
@@ -109,6 +110,16 @@ class MemoryFiles : public FileSystem {
     }
     return found;
   }
+  std::vector<std::string> folders_in(const std::string& folder) override {
+    on_access();
+    std::set<std::string> found;
+    for (const auto& [path, file] : names_) {
+      const std::string parent = folder_of(path);
+      if (parent != folder && folder_of(parent) == folder) found.insert(parent.substr(parent.rfind('/') + 1));
+    }
+    return {found.begin(), found.end()};
+  }
+  std::int64_t now_ns() override { return clock_; }
   Result<FileInfo> info(const std::string& path) override {
     on_access();
     const auto found = names_.find(path);
@@ -160,6 +171,7 @@ class MemoryFiles : public FileSystem {
       files_.on_access();
       if (offset >= file_->text.size()) return 0;
       const std::size_t bytes = std::min<std::size_t>(into.size(), file_->text.size() - offset);
+      files_.bytes_read += bytes;
       if (bytes > 0) std::memcpy(into.data(), file_->text.data() + offset, bytes);
       return bytes;
     }

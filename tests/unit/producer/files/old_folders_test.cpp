@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "log_folder.hpp"
+#include "producer/files/look_pace.hpp"
 
 namespace bellwether::producer::files::old_folders_test {
 namespace {
@@ -208,7 +209,7 @@ TEST_F(LogFolder, AWiderPatternShipsAnIgnoredFileOnlyIfItGrows) {
 TEST_F(LogFolder, EachSkippedFileIsReportedOnce) {
   write(app, "one\n");
   for (const char* name : {".1", ".1.old", ".2.gz"}) files.append(app + name, "other\n");
-  ship();
+  write(app, "two\n");
   files.rename(app + ".2.gz", app + ".3.gz");
   ship();
   EXPECT_THAT(shipping.said,
@@ -355,6 +356,36 @@ TEST_F(LogFolder, IdleAndMissingFilesDoNotAddToTheWritesOfALine) {
   ASSERT_TRUE(is_open_for_updates(shipping.state));
   shipping.shipper().close();
   EXPECT_EQ(shipping.state, to_text(state));
+}
+
+TEST_F(LogFolder, OnlyALogThatHasChangedIsVisitedByASave) {
+  write(app, "one\n");
+  write("/log/web.log", "one\n");
+  files.append(app, "two\n");
+  shipping.shipper().look(TimePoint());
+  EXPECT_THAT(shipping.shipper().catalogue().take_touched_logs(), ElementsAre(app));
+}
+
+TEST(PaceOfLooks, IgnoresOneStallAndHasACap) {
+  using namespace std::chrono_literals;
+  LookPace pace;
+  pace.pause_after(20ms, true);
+  EXPECT_EQ(pace.pause_after(20ms, true), 180ms);
+  EXPECT_EQ(pace.pause_after(6s, true), 180ms);
+  EXPECT_EQ(pace.pause_after(6s, true), 10s);
+}
+
+// The stop came while the former file was looked for, and shipped and said nothing.
+TEST_F(LogFolder, AStopShipsALogWhoseFormerFileIsMissing) {
+  write(app, "one\n");
+  shipping.kill();
+  files.append("/new", "two\n");
+  files.rename("/new", app);
+  turns(1);
+  shipping.shipper().drain(TimePoint());
+  ship();
+  EXPECT_THAT(shipping.log, ElementsAre("one", "two"));
+  EXPECT_THAT(shipping.said, ElementsAre(HasSubstr(app + " was removed")));
 }
 
 TEST_F(LogFolder, OnlyTheLatestMissingFilesAreRemembered) {

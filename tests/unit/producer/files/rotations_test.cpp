@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "gzipped.hpp"
 #include "log_folder.hpp"
 
 namespace bellwether::producer::files::rotations_test {
@@ -81,6 +82,14 @@ TEST_F(RotatedFiles, ALongerCopyInThePlaceOfADailyFileKeepsItsOrigin) {
   ship();
   EXPECT_EQ(shipping.log.size(), 3U);
   EXPECT_EQ(shipping.log.back(), "m " + daily + ": two");
+}
+
+TEST_F(LogFolder, ARotationThatIsDecompressedInStepsBesideItsArchiveIsNotShipped) {
+  files.append(app + ".1.gz", gzipped("old\nolder\n"));
+  write(app, "one\n");
+  write(app + ".1", "old\n");
+  write(app + ".1", "older\n");
+  EXPECT_THAT(shipping.log, ElementsAre("one"));
 }
 
 TEST_F(RotatedFiles, AnEmptyLogBesideAnOldArchiveIsFollowed) {

@@ -50,6 +50,7 @@ class RuleOfIdentity : public LogFolder, public testing::WithParamInterface<std:
 
   // clang-format off
   const std::map<std::string_view, Case> cases = {
+      {"old-next-file", {[&] { files.append(app, line('a')), files.append(rotated, line('b')); }, "ab"}},
       {"old-matched", {[&] { files.append(rotated, line('a')), start_with(line('b')); }, "ab"}},
       {"old-unmatched", {[&] {
          shipping.options.files.patterns = {app};
@@ -124,6 +125,10 @@ class RuleOfIdentity : public LogFolder, public testing::WithParamInterface<std:
          files.append(daily, lines('a', 'g')), turns(30), files.append(daily, line('h'));
        }, "abcdefghz"}},
       {"longer-copy", {[&] { start_with(lines('a', 'g')), files.append(daily, lines('a', 'h')); }, "abcdefgh"}},
+      {"next-file", {[&] {
+         start_with(line('a'));
+         files.append(app, line('b')), files.append(rotated, line('c')), files.append(app + ".2", line('d'));
+       }, "abcd"}},
       {"missed-rotation", {[&] {
          start_with(line('a'));
          files.rename(app, app + ".2"), files.append(rotated, line('b')), files.append(app, line('c'));
@@ -134,9 +139,9 @@ class RuleOfIdentity : public LogFolder, public testing::WithParamInterface<std:
        }, "ab"}},
       {"own-log", {[&] { start_with(line('a')), files.append(numbered, line('b')); }, "ab"}},
       {"grown", {[&] {
-         start_with(lines('a', 'b')), write(numbered, line('a'));
-         files.rename(numbered, rotated), files.append(rotated, line('c'));
-       }, "abac"}},
+         start_with(line('a')), files.append(rotated, line('c')), write(app, line('b'));
+         files.append(rotated, line('d')), files.append(app, line('e'));
+       }, "abcde"}},
       {"possible-rotation", {[&] { start_with(""), files.append(rotated, line('a')); }, "a"}},
       {"stray", {[&] {
          shipping.options.files.patterns = {app};

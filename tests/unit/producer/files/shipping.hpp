@@ -135,6 +135,7 @@ class Shipping : public StateStore, public Outlet {
     if (is_disk_full) return failure(std::errc::no_space_on_device, "no space left on device");
     state += text.substr(text.size() / 2);
     state_bytes_written += text.size();
+    check_updates();
     call();
     return {};
   }
@@ -170,6 +171,21 @@ class Shipping : public StateStore, public Outlet {
 
   void call() {
     if (calls_until_kill && --*calls_until_kill <= 0) throw Killed();
+  }
+  // A save visits only the logs that were touched, so a change without a touch would be missing in the updates.
+  void check_updates() {
+    State whole;
+    shipper_->catalogue().fill_in(whole);
+    State updated = parse_state(state).value();
+    for (State* each : {&whole, &updated}) std::ranges::stable_sort(each->files, {}, &FileRecord::log);
+    const auto text_of = [](const State& each) {
+      State only_files;
+      only_files.files = each.files;
+      return to_text(only_files);
+    };
+    if (whole.files != updated.files && text_of(whole) != text_of(updated))
+      error = Error{std::make_error_code(std::errc::bad_message),
+                    "the updates lack a change:\n" + text_of(whole)};
   }
   bool is_stored(const Packet& packet) const {
     const auto producer = producers_.find(packet.producer);

@@ -1,0 +1,141 @@
+// Rotations that were compressed or moved to another folder before the producer saw them.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <random>
+
+#include "gzipped.hpp"
+#include "log_folder.hpp"
+
+namespace bellwether::producer::files::recovery_test {
+namespace {
+
+using testing::ElementsAre;
+using testing::HasSubstr;
+using testing::IsEmpty;
+
+const std::string app = "/log/app.log";
+
+class StoredRotations : public LogFolder {
+ protected:
+  StoredRotations() { shipping.options.files.patterns = {app}; }
+
+  // Rotates as logrotate does with `create` and `compress`.
+  void compress_to(const std::string& archive) {
+    files.append(archive, gzipped(files.text(app)));
+    files.modified_ns(archive) = files.modified_ns(app);
+    files.create(app);
+  }
+  void ship_and_stop(const std::string& text) {
+    write(app, text);
+    shipping.kill();
+  }
+  void forget_times() {
+    State state = parse_state(shipping.state).value();
+    for (FileRecord& record : state.files) record.modified_ns = record.followed_ns = 0;
+    shipping.state = to_text(state);
+  }
+};
+
+TEST_F(StoredRotations, AreShippedInOrderAndOldOnesAreNot) {
+  for (const bool is_upgrade : {false, true}) {
+    const std::string folder = is_upgrade ? "/log/old/" : "/log/";
+    files.append(folder + "app.log.9.gz", gzipped("old\n"));
+    ship_and_stop(folder + "\n");
+    if (is_upgrade) forget_times();
+    shipping.log.clear();
+    files.append(app, folder + "rest\n");
+    compress_to(folder + "app.log.3.gz");
+    files.append(app, folder + "later\n");
+    compress_to(folder + "app.log.2.gz");
+    write(app, "new\n");
+    EXPECT_THAT(shipping.log, ElementsAre(folder + "rest", folder + "later", "new"));
+  }
+  EXPECT_THAT(shipping.said, IsEmpty());
+}
+
+TEST_F(StoredRotations, AreFoundIfTheLogWasEmptyAtTheStop) {
+  files.create(app);
+  files.append(app + ".2.gz", gzipped("compressed before the first start\n"));
+  ship_and_stop("");
+  files.append(app, "one\n");
+  files.append(app + ".1.gz", gzipped("one\n"));
+  files.truncate(app);
+  write(app, "two\n");
+  EXPECT_THAT(shipping.log, ElementsAre("one", "two"));
+}
+
+TEST_F(StoredRotations, AreShippedIfTheLostFileItselfIsGone) {
+  ship_and_stop("one\n");
+  files.append(app + ".1.gz", gzipped("three\n"));
+  files.create(app);
+  write(app, "four\n");
+  EXPECT_THAT(shipping.log, ElementsAre("one", "three", "four"));
+  EXPECT_THAT(shipping.said, ElementsAre(HasSubstr("whatever followed byte 4 is lost")));
+}
+
+TEST_F(StoredRotations, OfAnotherLogOfTheSameNameAreLeftAlone) {
+  ship_and_stop("one\n");
+  files.append("/log/web/app.log", "other\n");
+  files.append("/log/web/app.log.1.gz", gzipped("other\n"));
+  compress_to(app + ".1.gz");
+  ship();
+  EXPECT_THAT(shipping.log, ElementsAre("one"));
+}
+
+TEST_F(StoredRotations, ThatAreBackupsOrEditsAreNotShippedAgain) {
+  ship_and_stop("one\n");
+  files.append(app, "two\n");
+  files.copy(app, "/log/backup/app.log.1");
+  files.append(app, "three\n");
+  files.rename(app, "/log/old/app.log-20270102");
+  files.append("/log/old/app.log-20270101", "edited\n");
+  write(app, "four\n");
+  EXPECT_THAT(shipping.log, ElementsAre("one", "two", "three", "four"));
+}
+
+TEST_F(StoredRotations, ThatAreDamagedAreReported) {
+  ship_and_stop("one\n");
+  const std::string archive = gzipped("one\ntwo\n");
+  files.append(app + ".1.gz", archive.substr(0, archive.size() - 4));
+  files.create(app);
+  write(app, "three\n");
+  EXPECT_THAT(shipping.log, ElementsAre("one", "three"));
+  EXPECT_THAT(shipping.said, testing::Contains(HasSubstr("app.log.1.gz may have lines of /log/app.log")));
+}
+
+TEST_F(StoredRotations, OfSeveralMembersAndLogsAreDecompressedInLinearTime) {
+  shipping.options.files.patterns = {"/log/*.log"};
+  shipping.options.limits = {4096, 4096};
+  const std::vector<std::string> logs = {app, "/log/web.log"};
+  for (const std::string& log : logs) write(log, log + "\n");
+  shipping.kill();
+  std::mt19937_64 random(1);
+  for (const std::string& log : logs) {
+    std::string text;
+    for (int line = 0; line < 20'000; ++line) text += std::to_string(random()) + "\n";
+    files.append(log + ".1.gz", gzipped(log + "\n") + gzipped(text) + std::string(9, '\0'));
+    files.create(log);
+  }
+  shipping.settle();
+  EXPECT_EQ(shipping.log.size(), 40'002U);
+  EXPECT_LT(files.bytes_read, 20 * 2 * files.text(app + ".1.gz").size());
+}
+
+TEST_F(StoredRotations, ByRenamecopyRepeatNoShortLog) {
+  ship_and_stop("one\n");
+  for (const std::string line : {"two", "three"}) {
+    files.append(app, line + "\n");
+    files.rename(app, app + ".tmp");
+    files.create(app);
+    if (line == "three") files.rename(app + ".1", app + ".2");
+    files.copy(app + ".tmp", app + ".1");
+    files.remove(app + ".tmp");
+  }
+  ship();
+  EXPECT_THAT(shipping.log, ElementsAre("one", "two", "three"));
+  EXPECT_THAT(shipping.said, IsEmpty());
+}
+
+}  // namespace
+}  // namespace bellwether::producer::files::recovery_test
