@@ -55,6 +55,7 @@ Result<bool> Examiner::read_changes(Followed& each) {
                                          tail->bytes < std::min<std::uint64_t>(written, tail_bytes_max));
   if (each.is_displaced || each.is_stale) return true;
   each.info = *info;
+  each.examined_ns = info->modified_ns;
   // The time of a new log is compared with those of its copies, so it must not be older than what was read.
   if (content.head.bytes == 0) each.info.modified_ns = file.info().value_or(*info).modified_ns;
   each.unchanged_since = look_.now;
@@ -78,7 +79,7 @@ void Examiner::note_examined(Followed& each, bool log_has_writer) {
   table_.touch(record.log);
   record.content.head = examined.head;
   record.size = examined.place;
-  record.modified_ns = each.info.modified_ns;
+  record.modified_ns = each.examined_ns;
   // A logger may still fill a gap in a preallocated file.
   record.end = each.has_trailing_zeros() ? Fingerprint() : examined.tail;
 }

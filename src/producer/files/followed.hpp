@@ -63,6 +63,8 @@ struct Followed {
   // new head and end only once the log is settled, because the files beside the log are judged by the former one.
   std::string beginning;
   Content examined;
+  // The file had this modification time before it was examined.
+  std::int64_t examined_ns = 0;
   TimePoint unchanged_since;
   std::optional<TimePoint> missing_since;
   // The file had the name that its logger writes to when the log was last settled.

@@ -198,6 +198,7 @@ void Recovery::adopt(Followed& each, const StoredFile& stored, std::unique_ptr<O
   each.data_end = DataEnd(whole.place);
   each.beginning = stored.beginning().substr(0, whole.head.bytes);
   each.examined = whole;
+  each.examined_ns = record.modified_ns;
   // A logger may still write to a file that was only moved.
   each.unchanged_since = each.gzip ? look_.now - complete_after : look_.now;
   if (!each.gzip) table_.claim(each);

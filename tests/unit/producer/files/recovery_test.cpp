@@ -122,6 +122,24 @@ TEST_F(StoredRotations, OfSeveralMembersAndLogsAreDecompressedInLinearTime) {
   EXPECT_LT(files.bytes_read, 20 * 2 * files.text(app + ".1.gz").size());
 }
 
+// The record got the time of the truncation, so its copy seemed too old.
+TEST(CopyInOlddir, IsFoundWheneverTheFirstLinesAreTruncated) {
+  for (int calls = 1; calls < 40; ++calls) {
+    Shipping run;
+    run.options.files.patterns = {app};
+    run.files.create(app);
+    run.step();
+    run.files.append(app, "one\n");
+    int left = calls;
+    run.files.on_access = [&] {
+      if (--left == 0) run.files.copy(app, "/log/old/app.log.1"), run.files.truncate(app);
+    };
+    run.step();
+    run.settle();
+    ASSERT_THAT(run.log, ElementsAre("one")) << calls;
+  }
+}
+
 TEST_F(StoredRotations, ByRenamecopyRepeatNoShortLog) {
   ship_and_stop("one\n");
   for (const std::string line : {"two", "three"}) {
