@@ -32,7 +32,7 @@ bool has_come_back(const Facts& facts, const Match& match) {
     return true;
   // The record's file was compressed before it was shipped.
   const bool is_gone = match.source == Source::former || match.source == Source::missing;
-  return match.is_namesake && is_gone && (match.is_unfinished || (is_restored && match.was_log));
+  return match.is_namesake && is_gone && match.is_unfinished;
 }
 
 // Returns true if a rotation leaves such a copy of the record's file under such a name.
@@ -85,8 +85,7 @@ bool is_copy_of_missing(const Facts& facts, const Match& match) {
 bool is_copy_of_truncated(const Facts& facts, const Match& match) {
   // A file that was skipped for another reason than being this log's copy needs more than the header.
   if (facts.skipped_as == SkipReason::replacement) return match.was_contained && match.has_all();
-  if (match.was_contained) return match.keeps_position || match.shared_bytes || match.is_contained;
-  if (facts.skipped_as || match.keeps_position) return match.has_all();
+  if (!match.was_contained && (facts.skipped_as || match.keeps_position)) return match.has_all();
   return match.shared_bytes || match.is_contained;
 }
 
@@ -95,7 +94,7 @@ bool is_successor(const Facts& facts, const Match& match) {
   if (match.had_name) return replaces_in_place(facts, match);
   if (!match.is_namesake || match.relation == Relation::header) return false;
   // Only a log goes on growing, so a longer file just has the same header as a rotation.
-  if (!match.was_log && !match.was_contained && match.relation != Relation::same) return false;
+  if (!match.was_log && match.relation != Relation::same) return false;
   return match.source == Source::missing ? is_copy_of_missing(facts, match)
                                          : is_copy_of_truncated(facts, match);
 }

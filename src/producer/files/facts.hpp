@@ -109,6 +109,7 @@ struct Facts {
   bool predates_log = false;
   // The log is a link that moves from one of its rotations to the next.
   bool is_behind_link = false;
+  // The log is such a link, and all files that it has led to are newer.
   bool is_older_than_all_shipped = false;
   // A pattern matches the rotation's name, and the file was begun and written after the log, which was not rotated.
   bool follows_log = false;

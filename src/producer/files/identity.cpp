@@ -138,14 +138,13 @@ std::optional<Verdict> classify_old_lines(const Facts& facts, const Evidence& ev
       return wait("being-unpacked");
     const bool is_plain_edit = facts.name == Name::rotation && !facts.follows_log &&
                                !facts.may_have_rotated && !facts.is_second_rotation &&
-                               !facts.is_log_continued && evidence.beginning == nullptr;
+                               evidence.beginning == nullptr;
     // A user has edited a finished rotation, or decompressed an archive.
     if (!brings_new_lines(facts, evidence.beginning))
       return skip_and_report_if(!is_plain_edit, "former-name", SkipReason::replacement);
   }
   // The log is a link, and had moved past this file before the producer followed it.
-  if (facts.is_behind_link && facts.is_older_than_all_shipped && !facts.has_grown)
-    return skip("before-link", SkipReason::older);
+  if (facts.is_older_than_all_shipped && !facts.has_grown) return skip("before-link", SkipReason::older);
   return std::nullopt;
 }
 
