@@ -83,6 +83,7 @@ std::optional<std::int64_t> change_of_empty_log(const Log& log, const std::strin
 bool follows_log(const Log& log, const Seen& seen) {
   const FileInfo& info = seen.info;
   if (!seen.rotated_from.empty() || info.modified_ns < static_cast<std::int64_t>(info.born_ns)) return false;
+  if (!is_counted(name_of(seen.path), name_of(log.path))) return false;
   // The logger may have compressed or removed its first file.
   if (!log.listing.current)
     return std::ranges::any_of(log.files, [](const auto& each) { return follows_its_log(each->record); });

@@ -53,6 +53,12 @@ bool is_dated(std::string_view name, std::string_view log) {
   return count_digits(name) - count_digits(log) >= digits_of_a_date;
 }
 
+bool is_counted(std::string_view name, std::string_view log) {
+  const std::string_view number = name.substr(std::min(name.size(), log.size() + 1));
+  return name.starts_with(log) && !number.empty() && number.find_first_not_of("0123456789") == number.npos &&
+         !is_dated(name, log);
+}
+
 bool begins_with_year(std::string_view name, std::string_view log) {
   name.remove_prefix(static_cast<std::size_t>(std::ranges::mismatch(name, log).in1 - name.begin()));
   name.remove_prefix(std::min(name.size(), name.find_first_of(digits)));

@@ -18,6 +18,9 @@ bool has_same_extension(std::string_view path, std::string_view other);
 // Returns true if the name has at least as many more digits than that of its log as a date has.
 bool is_dated(std::string_view name, std::string_view log);
 
+// Returns true for app.log.1 and app.log, but not for a date or a word after the log's name.
+bool is_counted(std::string_view name, std::string_view log);
+
 // Returns true if the first digits that the name has beyond those of its log are a year of this century.
 bool begins_with_year(std::string_view name, std::string_view log);
 

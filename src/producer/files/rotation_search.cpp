@@ -51,6 +51,7 @@ void RotationSearch::run(std::vector<std::string> paths) {
   const auto take = [&](Followed* each, Entry* entry) {
     if (entry == nullptr) return;
     entry->is_taken = entry->is_of_record = true;
+    own_folders_.insert(folder_of(entry->file.path()));
     found.emplace_back(each, entry);
   };
   for (Followed* each : lost) {
@@ -87,6 +88,10 @@ void RotationSearch::list() {
   // A file such as app.1.log may be a log with rotations of its own.
   std::set<std::string> names;
   std::set<FileId> in_use;
+  own_folders_ = {folder_of(log_.resolved)};
+  for (const FileRecord* record : all_records()) {
+    if (!record->is_ignored) own_folders_.insert(folder_of(record->path));
+  }
   for (const auto& each : log_.files) {
     if (!each->record.own_path.empty() && !each->record.is_ignored)
       names.insert(name_of(each->record.own_path));
@@ -111,6 +116,7 @@ void RotationSearch::list() {
     const bool is_open = owner != nullptr && !owner->is_missing && !owner->is_displaced &&
                          (owner->file || owner->record.path == path || is_same_inode(owner->record, *info));
     entry.is_of_record = is_open || in_use.contains(info->id);
+    if (is_open && owner->record.log == log_.path) own_folders_.insert(folder_of(path));
     entry.is_taken = is_shipped_otherwise || entry.is_of_record;
     const auto is_log_name = [&](const std::string& name) {
       const bool is_main = name == name_of(log_.path) || name == name_of(log_.resolved);
@@ -130,6 +136,11 @@ void RotationSearch::list() {
     return is_left_dated ? is_lower(left.file.path(), right.file.path())
                          : is_lower(right.file.path(), left.file.path());
   });
+}
+
+// A subfolder may hold the logs of a worker or of another host under the same names.
+bool RotationSearch::is_in_own_folder(const Entry& entry) const {
+  return own_folders_.contains(folder_of(entry.file.path()));
 }
 
 bool RotationSearch::is_of_other_log(const std::string& plain_path) const {
@@ -215,7 +226,7 @@ RotationSearch::Entry* RotationSearch::find_file_of(const Followed& lost) {
     // Under another name, only a full head shows that the file is not that of another log.
     const bool had_name = entry.is_in_transit && entry.file.plain_path() == record.path && seen.place > 0;
     if (!entry.is_rotation && !had_name && seen.head.bytes < head_bytes_max) continue;
-    if (seen.head.bytes == 0 && !(has_time && lost.is_current)) continue;
+    if (seen.head.bytes == 0 && !(has_time && lost.is_current && is_in_own_folder(entry))) continue;
     if (has_time && !fitting.empty()) continue;
     const std::int64_t since_ns = has_time ? record.modified_ns : static_cast<std::int64_t>(record.born_ns);
     if (!is_written_since(entry, since_ns) || !has(entry, seen) || !has(entry, record.content)) continue;
@@ -287,7 +298,8 @@ RotationSearch::Entry* RotationSearch::find_longest_version(Entry* entry) {
 void RotationSearch::find_later_rotations(std::int64_t since_ns) {
   for (const FileRecord* record : all_records()) since_ns = std::max(since_ns, record->followed_ns);
   for (Entry& first : entries_) {
-    if (first.is_taken || !first.is_rotation || !is_written_since(first, since_ns + 1)) continue;
+    if (first.is_taken || !first.is_rotation || !is_in_own_folder(first)) continue;
+    if (!is_written_since(first, since_ns + 1)) continue;
     if (is_named_as_older(first, since_ns)) continue;
     if (!succeeds(first, first.file.read_end()) || first.file.whole().place == 0 || is_known(first)) continue;
     first.is_taken = true;
@@ -306,22 +318,26 @@ void RotationSearch::find_later_rotations(std::int64_t since_ns) {
 }
 
 // An edit gives an old rotation a new time, but its name still stands among those of the older ones. Numbers may
-// also count upward, but the loggers that do so compress their rotations themselves.
+// also count upward, unless the older ones show otherwise, but the loggers that do so compress their rotations themselves.
 bool RotationSearch::is_named_as_older(const Entry& entry, std::int64_t since_ns) const {
   const std::string name = entry.file.plain_path();
   bool has_lower = false;
   bool has_higher = false;
+  bool counts_down = false;
+  std::string previous;
   for (const Entry& other : entries_) {
     const std::string other_name = other.file.plain_path();
     const bool is_older = other.file.modified_ns() <= since_ns ||
                           (other.is_of_record && other.file.modified_ns() < entry.file.modified_ns());
     if (!other.is_rotation || !is_older || !differ_in_digits(name, other_name)) continue;
     (is_lower(other_name, name) ? has_lower : has_higher) = true;
+    counts_down = counts_down || is_lower(other_name, previous);
+    previous = other_name;
   }
   // Only a date that begins with its year sorts by time.
   if (is_dated(name_of(name), name_of(log_.path)))
     return has_higher && begins_with_year(name_of(name), name_of(log_.path));
-  return has_lower && (has_higher || name == entry.file.path());
+  return has_lower && (has_higher || counts_down || name == entry.file.path());
 }
 
 // Returns true if the file's lines were shipped or skipped, or will be shipped from another file.

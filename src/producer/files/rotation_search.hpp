@@ -2,8 +2,8 @@
 // records describe, and for the rotations that came after them. It changes nothing, and Recovery acts on its result.
 //
 // A lost file is found by its content. A later rotation has no record, so four things must hold for it: it is named
-// like a rotation of the log, its folder has no other log of that name, it was written after the producer last saw
-// the log, and no known file has its content.
+// like a rotation of the log, a known file of the log is or was in its folder, it was written after the producer last
+// saw the log, and no known file has its content.
 //
 // Errors:  a file that cannot be read is listed in the result.
 // Threads: one.
@@ -11,6 +11,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -63,6 +64,7 @@ class RotationSearch {
 
   bool has_only_header(const Followed& lost, const StoredFile& file);
   void list();
+  bool is_in_own_folder(const Entry& entry) const;
   bool is_of_other_log(const std::string& plain_path) const;
   bool succeeds(Entry& entry, const Result<void>& result);
   bool has(Entry& entry, const Content& content);
@@ -84,6 +86,8 @@ class RotationSearch {
   Log& log_;
   std::vector<std::string> paths_;
   std::vector<Entry> entries_;
+  // A known file of the log is or was in each of these folders.
+  std::set<std::string> own_folders_;
   std::vector<Find> finds_;
   std::vector<Unreadable> unreadable_;
   bool has_met_change_ = false;

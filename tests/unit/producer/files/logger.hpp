@@ -5,7 +5,9 @@
 #include <deque>
 #include <functional>
 #include <list>
+#include <map>
 #include <random>
+#include <ranges>
 #include <set>
 #include <string>
 #include <vector>
@@ -133,7 +135,9 @@ class Logger {
     if (renames_nothing()) return later("next file", [this] { close(), day_ += 1; });
     if (style == Style::recreate) return recreate();
     if (!has_seen_lines() && (style == Style::renamecopy || !is_known_by_name())) return;
+    if (has_olddir && !can_find_olddir()) return;
     make_way();
+    rotated_at_[&generations.back()] = world_.clock + 1;
     const std::string name = rotated_name(is_dated() ? ++day_ : 1);
     style == Style::copytruncate ? copy_and_truncate(name) : rename_and_create(name);
     if (compresses) gzip(&generations.back(), name);
@@ -187,6 +191,7 @@ class Logger {
         std::ranges::find_if(generations, [](const auto& each) { return !each.path.empty(); });
     if (is_busy() || oldest == generations.end() || is_current(*oldest) || !world_.may_destroy) return;
     if (is_edit_unseen() || (renames_nothing() && oldest->path == current_name())) return;
+    if (has_olddir && !is_seen()) return;
     later("remove " + oldest->path, [=, this] {
       files().remove(oldest->archive ? oldest->path + ".gz" : oldest->path);
       destroy(*oldest);
@@ -230,6 +235,15 @@ class Logger {
     };
     return world_.started_at == 0 ||
            (world_.files.has_birth_times && std::ranges::any_of(generations, is_kept));
+  }
+  // The shipper takes rotations from a subfolder only if it finds there the lines of the last file that it has seen.
+  bool can_find_olddir() const {
+    if (world_.started_at == 0) return true;
+    const auto seen = std::ranges::find_if(generations | std::views::reverse, [this](const Generation& file) {
+      return !file.lines.empty() && file.lines.front().written_at <= world_.seen_until;
+    });
+    if (seen == generations.rend() || seen->is_destroyed) return false;
+    return &*seen == &generations.back() || world_.seen_until < rotated_at_.at(&*seen);
   }
   bool is_anchored() const {
     return has_seen_lines() || (is_open_ && is_blank() && world_.files.has_birth_times &&
@@ -372,6 +386,7 @@ class Logger {
 
   World& world_;
   std::deque<std::function<void()>> steps_;
+  std::map<const Generation*, int> rotated_at_;
   int written_ = 0;
   int day_ = 0;
   int worked_at_ = 0;

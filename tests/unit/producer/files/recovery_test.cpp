@@ -65,6 +65,40 @@ TEST_F(StoredRotations, AreFoundIfTheLogWasEmptyAtTheStop) {
   EXPECT_THAT(shipping.log, ElementsAre("one", "two"));
 }
 
+// Another logger writes to a subfolder, under names that could be those of rotations.
+TEST_F(StoredRotations, AreNotTakenFromAFolderThatNoKnownFileWasIn) {
+  files.create(app);
+  ship();
+  files.append("/log/audit/app-2027-01-08.log", "secret\n");
+  write(app, "one\n");
+  for (const bool is_down : {false, true}) {
+    if (is_down) shipping.kill();
+    files.append("/log/worker/app.log.1.gz", gzipped("of a worker\n"));
+    compress_to(app + (is_down ? "-20270102.gz" : "-20270101.gz"));
+    write(app, is_down ? "three\n" : "two\n");
+  }
+  EXPECT_THAT(shipping.log, ElementsAre("one", "two", "three"));
+}
+
+// A user has removed a secret from the oldest archive.
+TEST_F(StoredRotations, DoNotIncludeAnEditedArchive) {
+  files.append(app + ".3.gz", gzipped("oldest\nsecret\n"));
+  files.append(app + ".2.gz", gzipped("old\n"));
+  write(app, "one\n");
+  files.remove(app + ".3.gz");
+  files.append(app + ".3.gz", gzipped("oldest\n"));
+  compress_to(app + ".1.gz");
+  write(app, "two\n");
+  EXPECT_THAT(shipping.log, ElementsAre("one", "two"));
+}
+
+TEST_F(StoredRotations, ThatAreUnpackedUnderAWordAreNoNextFileOfTheLog) {
+  shipping.options.files.patterns = {app + "*"};
+  write(app, "one\n");
+  write(app + ".old", "from an archive\n");
+  EXPECT_THAT(shipping.log, ElementsAre("one"));
+}
+
 TEST_F(StoredRotations, AreShippedIfTheLostFileItselfIsGone) {
   ship_and_stop("one\n");
   files.append(app + ".1.gz", gzipped("three\n"));
@@ -127,8 +161,12 @@ TEST(CopyInOlddir, IsFoundWheneverTheFirstLinesAreTruncated) {
   for (int calls = 1; calls < 40; ++calls) {
     Shipping run;
     run.options.files.patterns = {app};
-    run.files.create(app);
-    run.step();
+    // An earlier rotation has shown that the folder belongs to the log.
+    run.files.append(app, "zero\n");
+    run.settle();
+    run.files.copy(app, "/log/old/app.log.2");
+    run.files.truncate(app);
+    run.settle();
     run.files.append(app, "one\n");
     int left = calls;
     run.files.on_access = [&] {
@@ -136,7 +174,7 @@ TEST(CopyInOlddir, IsFoundWheneverTheFirstLinesAreTruncated) {
     };
     run.step();
     run.settle();
-    ASSERT_THAT(run.log, ElementsAre("one")) << calls;
+    ASSERT_THAT(run.log, ElementsAre("zero", "one")) << calls;
   }
 }
 
