@@ -8,6 +8,7 @@
 #include "api/http/call_input.hpp"
 #include "api/http/query_names.hpp"
 #include "api/registry/limits.hpp"
+#include "api/registry/responses.hpp"
 #include "base/ascii.hpp"
 #include "base/base64.hpp"
 #include "base/json_bounds.hpp"
