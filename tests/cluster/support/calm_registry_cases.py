@@ -26,7 +26,8 @@ def remove(store: FullStore, path: str) -> None:
 
 @case("POST /subjects/*/versions", "POST /subjects/*", "POST /compatibility/subjects/*/versions",
       "POST /compatibility/subjects/*/versions/*", "GET /schemas/ids/*", "GET /schemas/ids/*/schema", "GET /schemas",
-      "GET /subjects/*/versions/*", "GET /subjects/*/versions/*/schema", "DELETE /subjects/*/versions/*")
+      "GET /subjects/*/versions/*", "GET /subjects/*/versions/*/schema", "DELETE /subjects/*/versions/*",
+      "GET /schemas/guids/*")
 def largest_schemas(store: FullStore) -> None:
     """The second schema is the longest that is read on the I/O thread, and JSON has to escape most of it."""
     fields = "".join(f"int32 f{number} = {20_000 + number};\n" for number in range(40_000))
@@ -37,8 +38,9 @@ def largest_schemas(store: FullStore) -> None:
         for path in ("/subjects/large", "/compatibility/subjects/large/versions",
                      "/compatibility/subjects/large/versions/1"):
             store.call("POST", path, request)
+        guid = json.loads(store.call("GET", "/subjects/large/versions/1"))["guid"]
         for path in (f"/schemas/ids/{schema_id}", f"/schemas/ids/{schema_id}/schema", "/schemas",
-                     "/subjects/large/versions/1", "/subjects/large/versions/1/schema"):
+                     "/subjects/large/versions/1", "/subjects/large/versions/1/schema", f"/schemas/guids/{guid}"):
             for query in ("", "?format=serialized"):
                 store.call("GET", path + query, headers=GZIP)
         remove(store, "/subjects/large/versions/1")
@@ -88,9 +90,10 @@ def largest_decoded_values(store: FullStore) -> None:
 
 
 @case("GET /schemas/types", "GET /contexts", "GET /associations/", "GET /config", "PUT /config", "DELETE /config",
-      "GET /mode/*", "PUT /mode/*", "DELETE /mode/*")
+      "GET /mode/*", "PUT /mode/*", "DELETE /mode/*", "GET /v1/metadata/id", "GET /v1/metadata/version")
 def settings_of_the_registry(store: FullStore) -> None:
-    for path in ("/schemas/types", "/contexts", "/associations/resources/-/orders"):
+    for path in ("/schemas/types", "/contexts", "/associations/resources/-/orders", "/v1/metadata/id",
+                 "/v1/metadata/version"):
         store.call("GET", path)
     for path, body in (("/config", {"compatibility": "NONE"}), (f"/mode/{LONGEST_SUBJECT}", {"mode": "READONLY"})):
         store.call("PUT", path, json.dumps(body).encode().ljust(BODY_BYTES - 4))
