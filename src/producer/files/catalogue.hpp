@@ -83,9 +83,8 @@ class Catalogue {
   // Drops the files that are gone and that no batch in doubt comes from. Returns true if it has dropped any.
   bool forget_gone_files(const std::set<std::uint32_t>& needed);
   void fill_in(State& state) const;
-  bool has_changed() const {
-    return table_.has_changed();
-  }  // since saved(), in a way that the state has to tell
+  // Returns true if the state file lacks a change that was made since saved().
+  bool has_changed() const { return table_.has_changed(); }
   // A save visits only the logs whose records have changed. Whoever changes a record says so by touch().
   void touch(const Followed& each) { table_.touch(each.record.log); }
   std::set<std::string> take_touched_logs() { return table_.take_touched_logs(); }

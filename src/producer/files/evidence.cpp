@@ -51,7 +51,7 @@ bool is_rotated_copy(const Facts& facts, const Match& match) {
       return facts.name != Name::log && (match.is_unfinished || match.was_log);
     case Source::rotated:
     case Source::former:
-      // Without a rotation, the file cannot be a new one that has only the header.
+      // The file can be a new one with only the header, unless the log was not rotated.
       return facts.name != Name::log && match.is_contained && !facts.may_have_rotated;
   }
   return false;

@@ -75,7 +75,7 @@ std::vector<std::string> Lister::find_new_logs(const FollowedLogs& logs) {
 Log& Lister::add_log(FollowedLogs& logs, const std::string& path) const {
   Log& log = logs[path];
   log.path = path;
-  // What a known pattern names anew has come since the last look.
+  // A log whose path was already a known pattern has appeared since the last look.
   log.was_looked_at = std::ranges::binary_search(known_patterns_, path);
   log.is_named = std::ranges::contains(patterns_, path);
   return log;

@@ -241,7 +241,7 @@ RotationSearch::Entry* RotationSearch::find_file_of(const Followed& lost) {
     if (seen.head.bytes > 0 || entry.file.whole().place == 0 || (is_new && !is_known(entry)))
       fitting.push_back(&entry);
   }
-  // Without a time, several files that fit show that the record has only a header, which proves nothing.
+  // A record without a time fits several files only if it has just a header, which proves nothing.
   return fitting.size() == 1 ? fitting.front() : nullptr;
 }
 
