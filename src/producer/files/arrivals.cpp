@@ -56,9 +56,9 @@ std::vector<Log*> Arrivals::settle(std::vector<Log*> logs) {
       if (each->record.is_ignored && !each->is_gone && !each->is_listed)
         table_.retire(*each, FileTable::Fate::missing);
     }
-    recovery_.note_gap(*log);
-    if (!arrivals_of(*log, Scope::lost_records).empty())
-      with_arrivals.emplace(table_.logs_above(*log, log->path).size(), log);
+    const bool has_arrivals = !arrivals_of(*log, Scope::lost_records).empty();
+    recovery_.note_gap(*log, has_arrivals);
+    if (has_arrivals) with_arrivals.emplace(table_.logs_above(*log, log->path).size(), log);
   }
   for (const auto& [depth, log] : with_arrivals) log->is_settled = continue_lost_records(*log, Need::all);
   // A stored rotation that has all of a record goes before a listed file that may have only its header.
@@ -88,9 +88,12 @@ bool Arrivals::is_alias(const Log& log) const {
   return owner != nullptr && !owner->record.is_ignored && owner->record.log != log.path;
 }
 
-// A closed file may have been deleted since its log was examined, and its inode number used again.
+// Another log's record may be older than this log's listing. A skipped file may have grown since, and a closed one may
+// have been deleted, and its inode number used again.
 bool Arrivals::is_outdated(const Followed& known, const Log& log, const Seen& seen) {
   if (known.file || known.record.log == log.path) return false;
+  if (known.record.is_ignored && seen.info.size > std::max(known.info.size, known.record.content.place))
+    return true;
   const Inode inode = compare_inodes(known.record, seen.info);
   if (inode != Inode::same_if_content_fits) return inode == Inode::other;
   return known.record.path != seen.path &&
@@ -123,6 +126,9 @@ std::vector<Arrival> Arrivals::arrivals_of(const Log& log, Scope scope) {
   const auto is_due = [&](const Followed& skipped) {
     if (skipped.has_outgrown_verdict() || (scope == Scope::lost_records && has_truncated_file)) return true;
     return std::ranges::any_of(originals, [&](const Followed* original) {
+      // gunzip may have finished the file that it began while the record was still read from the archive.
+      if (original->is_missing && original->record.path == skipped.record.path)
+        return scope == Scope::lost_records;
       if (original->record.key != skipped.record.copy_of) return false;
       if (original->is_lost()) return scope == Scope::lost_records;
       return original->record.content.place < skipped.record.content.place;
@@ -333,7 +339,8 @@ Result<void> Arrivals::carry_out(Log& log, const Arrival& arrival, Candidate& ca
     // The record of a skipped file at a log's name belongs to the log of which it is a copy.
     Log& owner =
         arrival.is_current ? table_.logs().at(find_near(log, arrival.seen, matched_key)->record.log) : log;
-    return skip(owner, arrival, candidate, facts, verdict);
+    skip(owner, arrival, candidate, facts, verdict);
+    return {};
   }
   const bool is_own_log = verdict.kind == Kind::ship_as_own_log;
   const bool begins_at_end =
@@ -352,9 +359,8 @@ Result<void> Arrivals::carry_out(Log& log, const Arrival& arrival, Candidate& ca
     added.record.is_inside_line = read && *read == 1 && last != std::byte{'\n'};
   }
   FileRecord& record = added.record;
-  // Without a birth time, only the head recognizes the file if it is closed before the next round.
-  if (record.born_ns == 0 && facts.name != Facts::Name::log)
-    record.content.head = fingerprint_of(candidate.beginning());
+  // The file may be closed and compressed before the next round, and only its head recognizes it then.
+  if (facts.name != Facts::Name::log) record.content.head = candidate.whole().head;
   if (arrival.live_log) {
     record.origin = arrival.live_log->origin;
     record.own_path = arrival.live_log->own_path;
@@ -410,7 +416,8 @@ Result<void> Arrivals::continue_record(Followed& lost, const Arrival& arrival, C
   record.size = 0;
   lost.info = candidate.info();
   if (!match.had_name) {
-    table_.move_by_age(lost);
+    // A copy has the time at which it was made. That tells something only if the record may have been a header.
+    if (match.relation == Relation::longer) table_.move_by_age(lost);
     put_before_own_log(table_.logs().at(record.log), lost);
   }
   adopt(lost, candidate, facts.name == Facts::Name::log);
@@ -418,17 +425,16 @@ Result<void> Arrivals::continue_record(Followed& lost, const Arrival& arrival, C
   return {};
 }
 
-Result<void> Arrivals::skip(Log& log, const Arrival& arrival, const Candidate& candidate, const Facts& facts,
-                            const Verdict& verdict) {
-  const Result<Content> content = content_up_to(candidate.file(), candidate.data_bytes());
-  if (!content) return tl::unexpected(content.error());
+void Arrivals::skip(Log& log, const Arrival& arrival, const Candidate& candidate, const Facts& facts,
+                    const Verdict& verdict) {
+  const Content content = candidate.whole();
   Followed* skipped = arrival.skipped;
   if (skipped != nullptr && skipped->record.skip_reason != verdict.reason)
     table_.drop(*std::exchange(skipped, nullptr));
-  if (skipped == nullptr) skipped = &table_.add_record(log, arrival.seen.path, candidate.info(), *content);
+  if (skipped == nullptr) skipped = &table_.add_record(log, arrival.seen.path, candidate.info(), content);
   const FileRecord before = skipped->record;
   skipped->record.path = arrival.seen.path;
-  skipped->record.content = *content;
+  skipped->record.content = content;
   skipped->record.is_ignored = true;
   skipped->record.skip_reason = verdict.reason;
   skipped->record.copy_of = verdict.match != nullptr ? verdict.match->key : copy_of_nothing;
@@ -440,7 +446,6 @@ Result<void> Arrivals::skip(Log& log, const Arrival& arrival, const Candidate& c
     skipped->record.own_path = arrival.is_current ? arrival.seen.path : arrival.own_path;
   if (skipped->record != before) table_.note_change(skipped->record);
   if (verdict.is_doubtful) doubtful_.push_back(lister_.describe_skipped(log, skipped->record, arrival.seen));
-  return {};
 }
 
 void Arrivals::announce_shipping(const Arrival& arrival) {

@@ -59,8 +59,8 @@ class Arrivals {
                          const Verdict& verdict);
   Result<void> continue_record(Followed& lost, const Arrival& arrival, Candidate& candidate,
                                const Facts& facts, const Verdict& verdict);
-  Result<void> skip(Log& log, const Arrival& arrival, const Candidate& candidate, const Facts& facts,
-                    const Verdict& verdict);
+  void skip(Log& log, const Arrival& arrival, const Candidate& candidate, const Facts& facts,
+            const Verdict& verdict);
   void announce_shipping(const Arrival& arrival);
   void adopt(Followed& each, Candidate& candidate, bool is_written_to);
   Followed* find_near(Log& log, const Seen& seen, std::uint32_t key);

@@ -1,5 +1,6 @@
 #include "producer/files/candidate.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace bellwether::producer::files {
@@ -18,6 +19,9 @@ Result<Candidate> Candidate::of(std::unique_ptr<OpenFile> file, const FileInfo& 
   if (!beginning) return tl::unexpected(beginning.error());
   const Result<Fingerprint> tail = tail_at(candidate.file(), *end);
   if (!tail) return tl::unexpected(tail.error());
+  if (beginning->size() < std::min<std::uint64_t>(*end, head_bytes_max) ||
+      tail->bytes < std::min<std::uint64_t>(*end, tail_bytes_max))
+    return failure(std::errc::illegal_byte_sequence, "it was truncated");
   candidate.end_ = *tail;
   candidate.data_bytes_ = *end;
   candidate.beginning_ = std::move(*beginning);
@@ -72,9 +76,7 @@ Result<Overlap> Candidate::compare_with_lost(const FileRecord& record, const std
 
 Result<Overlap> Candidate::compare_with_open(const Followed& known, const OpenFile& original) const {
   const Content& content = known.record.content;
-  const Result<bool> is_contained = content_up_to(*file_, data_bytes_).and_then([&](const Content& whole) {
-    return fits(original, whole);
-  });
+  const Result<bool> is_contained = fits(original, whole());
   if (!is_contained) return tl::unexpected(is_contained.error());
   if (*is_contained) return Overlap{.relation = Relation::prefix, .is_contained = true};
   const Result<bool> is_unchanged = fits(original, known.examined);

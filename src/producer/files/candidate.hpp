@@ -15,6 +15,7 @@ namespace bellwether::producer::files {
 
 class Candidate {
  public:
+  // Errors: also illegal_byte_sequence, if the file is truncated meanwhile.
   static Result<Candidate> of(std::unique_ptr<OpenFile> file, const FileInfo& info);
 
   const OpenFile& file() const { return *file_; }
@@ -22,8 +23,12 @@ class Candidate {
   // Returns the size of the file without its trailing zeros.
   std::uint64_t data_bytes() const { return data_bytes_; }
   const std::string& beginning() const { return beginning_; }
+  // Returns the data as it was first read, because the file may be truncated before its verdict is carried out.
+  Content whole() const { return {data_bytes_, fingerprint_of(beginning_), end_}; }
   std::unique_ptr<OpenFile> release() { return std::move(file_); }
 
+  // Returns true if one of the two beginnings continues the other.
+  bool agrees_with(const std::string& beginning) const;
   // Returns true if the file begins or ends as the record's file did.
   bool resembles(const FileRecord& record) const;
   // Returns false if the first bytes prove that the file has nothing in common with `known`.
@@ -38,8 +43,6 @@ class Candidate {
 
  private:
   Candidate(std::unique_ptr<OpenFile> file, FileInfo info) : file_(std::move(file)), info_(std::move(info)) {}
-
-  bool agrees_with(const std::string& beginning) const;
 
   std::unique_ptr<OpenFile> file_;
   FileInfo info_;

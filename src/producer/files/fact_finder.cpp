@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "producer/files/evidence.hpp"
+#include "producer/files/gzip_file.hpp"
 #include "producer/files/rotated_names.hpp"
 
 namespace bellwether::producer::files {
@@ -33,6 +35,12 @@ Match match_of(const Overlap& overlap, const FileRecord& record, const Seen& see
       is_named_after(seen.path, record.own_path) || is_named_after(seen.path, record.path) ||
       (is_of_log && (is_named_after(seen.path, record.log) || is_named_after(seen.path, resolved)));
   return match;
+}
+
+// A file that was last written before the record's file has not got more of its lines. It just has the same header.
+void discount_if_older(Match& match, const FileRecord& record, const Seen& seen) {
+  if (match.relation == Relation::longer && !is_at_or_after(seen.info.modified_ns, record.modified_ns))
+    match.relation = Relation::header;
 }
 
 // An editor never leaves a name empty, and its new file cannot have the inode number of the one that it reads. So
@@ -153,6 +161,13 @@ const FileRecord* FactFinder::live_log_at(const Log& log, const Seen& seen) cons
   return nullptr;
 }
 
+// A logger may use the name of its archive again after a restart, as winston does.
+bool FactFinder::differs_from_archive(const Seen& seen, const Candidate& candidate) const {
+  const auto archived =
+      files_.open(seen.path + ".gz").and_then([](const auto& file) { return beginning_of_gzip(*file); });
+  return archived && !candidate.agrees_with(archived->text);
+}
+
 Result<Facts> FactFinder::facts_of(Log& log, Arrival& arrival, const Candidate& candidate, Scope scope) {
   const Seen seen{arrival.seen.path, candidate.info(), arrival.seen.rotated_from};
   Facts facts;
@@ -164,6 +179,8 @@ Result<Facts> FactFinder::facts_of(Log& log, Arrival& arrival, const Candidate& 
   if (!arrival.is_current) {
     arrival.own_path = lister_.path_as_other_log(log, seen);
     facts.name = arrival.own_path.empty() ? Facts::Name::rotation : Facts::Name::ambiguous;
+    if (facts.name == Facts::Name::ambiguous && has_archive(facts) && differs_from_archive(seen, candidate))
+      facts.archive = Facts::Archive::none;
     facts.is_matched = !lister_.matching_path(log.path, seen).empty();
     facts.follows_log = facts.name == Facts::Name::rotation && facts.is_matched && follows_log(log, seen);
     facts.is_second_rotation = !seen.rotated_from.empty();
@@ -227,6 +244,7 @@ Result<void> FactFinder::add_matches(Log& log, const Arrival& arrival, const Can
     match.was_contained = was_contained;
     if (arrival.is_current && has_been_replaced(record, log)) match.had_name = false;
     match.keeps_position = each->keeps_position;
+    if (!each->is_lost()) discount_if_older(match, record, arrival.seen);
     if (each->is_lost()) {
       match.source = each->is_displaced ? Source::truncated : Source::missing;
     } else if (each->copied_in == look_.number) {
@@ -282,14 +300,20 @@ Result<void> FactFinder::add_former_matches(const Log& log, const Arrival& arriv
     const bool had_name = record.path == arrival.seen.path || record.path == arrival.own_path;
     if (had_name) add_predecessor(record, candidate, facts);
     if (scope == Scope::lost_records) continue;
-    if (!had_name && (record.is_ignored || record.log != log.path)) continue;
+    if (!had_name && record.log != log.path) continue;
     Result<Overlap> overlap = candidate.compare_with_lost(record);
     if (!overlap) return tl::unexpected(overlap.error());
     if (overlap->relation == Relation::none) continue;
-    // Nothing of an ignored file was shipped, so it only shows that the new file is its edit.
-    if (record.is_ignored) overlap = Overlap{.relation = Relation::header};
-    facts.matches.emplace_back(match_of(*overlap, record, arrival.seen, log.resolved)).source =
-        Source::former;
+    if (record.is_ignored && had_name) {
+      // Nothing of an ignored file was shipped, so it only shows that the new file is its edit.
+      overlap = Overlap{.relation = Relation::header};
+    } else if (record.is_ignored) {
+      // A skipped file stays skipped under another name, unless it was a copy, whose original may be gone.
+      if (overlap->relation != Relation::same || record.skip_reason == SkipReason::copy) continue;
+    }
+    Match& match = facts.matches.emplace_back(match_of(*overlap, record, arrival.seen, log.resolved));
+    match.source = Source::former;
+    discount_if_older(match, record, arrival.seen);
   }
   return {};
 }

@@ -39,6 +39,7 @@ class FactFinder {
   Result<Facts> facts_of(Log& log, Arrival& arrival, const Candidate& candidate, Scope scope);
 
  private:
+  bool differs_from_archive(const Seen& seen, const Candidate& candidate) const;
   const FileRecord* live_log_at(const Log& log, const Seen& seen) const;
   Result<void> add_matches(Log& log, const Arrival& arrival, const Candidate& candidate, Scope scope,
                            Facts& facts);

@@ -6,6 +6,15 @@
 #include "producer/files/rotated_names.hpp"
 
 namespace bellwether::producer::files {
+namespace {
+
+bool is_older(const Followed& each, const Followed& other) {
+  // A file that this run has not found has the time of its record.
+  const std::int64_t time_ns = each.info.modified_ns != 0 ? each.info.modified_ns : each.record.modified_ns;
+  return !each.record.is_ignored && !each.is_gone && time_ns <= other.info.modified_ns;
+}
+
+}  // namespace
 
 Result<std::unique_ptr<OpenFile>> open_same(FileSystem& files, const std::string& path,
                                             const FileRecord& record, FileInfo* info) {
@@ -83,12 +92,8 @@ Followed& FileTable::add_record(Log& log, const std::string& path, const FileInf
 
 // An edit makes a finished file look new, so the file goes after the last older one, wherever that stands.
 void FileTable::insert_by_age(Log& log, std::unique_ptr<Followed> file) {
-  const auto older = std::find_if(log.files.rbegin(), log.files.rend(), [&](const auto& each) {
-    // A file that this run has not found has the time of its record.
-    const std::int64_t time_ns =
-        each->info.modified_ns != 0 ? each->info.modified_ns : each->record.modified_ns;
-    return !each->record.is_ignored && !each->is_gone && time_ns <= file->info.modified_ns;
-  });
+  const auto older = std::find_if(log.files.rbegin(), log.files.rend(),
+                                  [&](const auto& each) { return is_older(*each, *file); });
   touch(log.path);
   log.files.insert(older.base(), std::move(file));
 }
@@ -96,6 +101,14 @@ void FileTable::insert_by_age(Log& log, std::unique_ptr<Followed> file) {
 void FileTable::move_by_age(Followed& each) {
   Log& log = logs_.at(each.record.log);
   const auto position = std::ranges::find(log.files, &each, &std::unique_ptr<Followed>::get);
+  // A lost file may have been written after its record's time, so that time moves no file after it.
+  const auto is_passed = [&](const auto& later) { return is_older(*later, each); };
+  const auto is_surely_passed = [&](const auto& later) {
+    return is_passed(later) && !later->is_missing && !later->is_displaced;
+  };
+  if (std::any_of(position + 1, log.files.end(), is_passed) &&
+      std::none_of(position + 1, log.files.end(), is_surely_passed))
+    return;
   std::unique_ptr<Followed> moved = std::move(*position);
   log.files.erase(position);
   insert_by_age(log, std::move(moved));

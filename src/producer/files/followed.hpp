@@ -38,6 +38,12 @@ inline std::int64_t known_until_ns(const FileRecord& record) {
   return std::max(record.modified_ns, record.followed_ns);
 }
 
+// Some tools keep only whole seconds.
+inline bool is_at_or_after(std::int64_t time_ns, std::int64_t since_ns) {
+  constexpr std::int64_t ns_per_s = 1'000'000'000;
+  return time_ns >= since_ns || time_ns == since_ns / ns_per_s * ns_per_s;
+}
+
 // A rotation renames one file after the other, and a look in between may miss one.
 constexpr std::chrono::seconds gone_after{5};
 

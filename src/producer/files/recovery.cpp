@@ -27,7 +27,7 @@ std::int64_t time_among_rotations(const Log& log, const StoredFile& file) {
 
 // ---- when to search
 
-void Recovery::note_gap(Log& log) const {
+void Recovery::note_gap(Log& log, bool has_arrivals) const {
   const auto note = [&](std::int64_t since_ns) {
     log.missed_since_ns = std::min(log.missed_since_ns.value_or(since_ns), since_ns);
   };
@@ -49,8 +49,9 @@ void Recovery::note_gap(Log& log) const {
         record.content.head.bytes == 0 && each->info.modified_ns != record.modified_ns;
     if (each->is_lost() || hides_rotation) note(known_until_ns(record));
   }
-  // The log had no file at the previous look, so its first ones may have come and gone.
-  const bool has_returned = log.listing.current && !table_.is_claimed(log.listing.current->info.id);
+  // The log had no file at the previous look, so others may have come and gone before the ones that have arrived.
+  const bool has_returned =
+      has_arrivals || (log.listing.current && !table_.is_claimed(log.listing.current->info.id));
   if (has_current || (!has_returned && look_.number > 1)) return;
   for (const FileRecord* former : table_.former().of_log(log.path)) {
     if (!former->is_ignored) note_newest(*former);
@@ -80,7 +81,9 @@ void Recovery::close_gap(Log& log) {
 bool Recovery::is_due(const Followed& each) const {
   if (each.is_gone || each.record.is_ignored || (!each.is_displaced && !each.is_missing)) return false;
   // A rotation that was shipped and closed is compressed sooner or later, and is not worth decompressing.
-  const bool was_finished = each.info.id != FileId() && each.is_complete(look_.now) &&
+  // Only the time before a file went missing shows that its logger has stopped.
+  const bool was_finished = each.info.id != FileId() &&
+                            each.is_complete(each.missing_since.value_or(look_.now)) &&
                             each.written() <= each.record.content.place && !table_.is_awaited(each.record);
   return !was_finished && (each.is_displaced || !each.missing_since || each.is_overdue(look_));
 }

@@ -22,7 +22,7 @@ class Recovery {
       : files_(files), table_(table), reports_(reports), patterns_(patterns), look_(look) {}
 
   // Notes since when the log may have had rotations that no record describes. This precedes the verdicts.
-  void note_gap(Log& log) const;
+  void note_gap(Log& log, bool has_arrivals) const;
   // Searches for the settled logs that have a gap or a lost file. A log that is being rotated becomes unsettled.
   void recover(const std::vector<Log*>& logs);
   // Ends the gap of a log whose files have their verdicts.

@@ -17,12 +17,6 @@ Content last_seen(const Followed& each) {
   return each.examined.place > seen.place ? each.examined : seen;
 }
 
-// Some tools keep only whole seconds.
-bool is_at_or_after(std::int64_t time_ns, std::int64_t since_ns) {
-  constexpr std::int64_t ns_per_s = 1'000'000'000;
-  return time_ns >= since_ns || time_ns == since_ns / ns_per_s * ns_per_s;
-}
-
 bool is_same_inode(const FileRecord& record, const FileInfo& info) {
   return compare_inodes(record, info) == Inode::same;
 }
@@ -77,7 +71,8 @@ void RotationSearch::run(std::vector<std::string> paths) {
 
 bool RotationSearch::has_only_header(const Followed& lost, const StoredFile& file) {
   const Content seen = last_seen(lost);
-  if (seen.place == 0 || seen.place == file.whole().place) return false;
+  if (seen.place == file.whole().place) return false;
+  if (seen.place == 0) return true;
   return std::ranges::any_of(entries_, [&](Entry& other) {
     return &other.file != &file && other.is_rotation && other.file.has_end() &&
            other.file.begins_with(seen).value_or(false);
@@ -117,13 +112,19 @@ void RotationSearch::list() {
                          (owner->file || owner->record.path == path || is_same_inode(owner->record, *info));
     entry.is_of_record = is_open || in_use.contains(info->id);
     if (is_open && owner->record.log == log_.path) own_folders_.insert(folder_of(path));
-    entry.is_taken = is_shipped_otherwise || entry.is_of_record;
     const auto is_log_name = [&](const std::string& name) {
       const bool is_main = name == name_of(log_.path) || name == name_of(log_.resolved);
       return is_main || (names.contains(name) && !is_of_other_log(in_folder(folder_of(log_.path), name)));
     };
     const bool has_name =
         plain == log_.resolved || std::ranges::any_of(names_before_rotation(name_of(plain)), is_log_name);
+    const auto is_other_log_name = [&](const std::string& name) {
+      return is_of_other_log(in_folder(folder_of(log_.path), name));
+    };
+    // Another log's rotation may begin with the same long header.
+    const bool is_foreign =
+        !has_name && std::ranges::any_of(names_before_rotation(name_of(plain)), is_other_log_name);
+    entry.is_taken = is_shipped_otherwise || entry.is_of_record || is_foreign;
     entry.is_rotation = has_name && !has_plain && !is_of_other_log(plain) &&
                         (is_beside || !is_listed(in_folder(folder_of(path), name_of(log_.resolved))));
   }
@@ -176,12 +177,20 @@ bool RotationSearch::is_current(const std::vector<std::string>& paths) {
 
 // ---- reading
 
+// logback renames the log to a temporary name, and compresses it from there. That file is still open.
+bool RotationSearch::may_be_in_progress(const Entry& entry) const {
+  return std::ranges::any_of(log_.files, [&](const auto& each) {
+    return each->file && !each->gzip && !each->is_listed && !each->is_gone && !each->file->is_deleted() &&
+           each->info.modified_ns <= entry.file.info().modified_ns;
+  });
+}
+
 bool RotationSearch::succeeds(Entry& entry, const Result<void>& result) {
   if (result) return true;
   entry.is_taken = true;
   if (is_missing(result.error())) {
     has_met_change_ = true;
-  } else if (entry.is_rotation) {
+  } else if (entry.is_rotation && !may_be_in_progress(entry)) {
     unreadable_.push_back({entry.file.path(), result.error()});
   }
   return false;

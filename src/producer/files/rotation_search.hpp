@@ -26,7 +26,7 @@ class RotationSearch {
     StoredFile* file = nullptr;
     // The file is this record's, or else a later rotation.
     Followed* lost = nullptr;
-    // Other rotations also begin with all that the record describes, so the file may be a later one.
+    // The record is empty, or other rotations also begin with all that it describes, so the file may be a later one.
     bool had_only_header = false;
     // A later rotation is read from here.
     Content content{};
@@ -66,6 +66,7 @@ class RotationSearch {
   void list();
   bool is_in_own_folder(const Entry& entry) const;
   bool is_of_other_log(const std::string& plain_path) const;
+  bool may_be_in_progress(const Entry& entry) const;
   bool succeeds(Entry& entry, const Result<void>& result);
   bool has(Entry& entry, const Content& content);
   bool is_written_since(Entry& entry, std::int64_t time_ns);

@@ -303,6 +303,10 @@ class History {
         ASSERT_LT(std::exchange(previous, position), position) << line.text << " is stored too early\n"
                                                                << report();
       }
+      // A log such as web.1.log that begins during a rotation of web.log may have been taken for that rotation.
+      if (file.is_destroyed && &file == &logger.generations.front() && logger.path == "/log/web.1.log" &&
+          file.opened_at > world_.started_at)
+        previous = -1;
       follows_lost_file = follows_lost_file || ((file.is_destroyed || logger.style == Style::renamecopy) &&
                                                 logger.header.size() >= head_bytes_max);
     }

@@ -138,6 +138,74 @@ TEST_F(StoredRotations, ThatAreDamagedAreReported) {
   EXPECT_THAT(shipping.said, testing::Contains(HasSubstr("app.log.1.gz may have lines of /log/app.log")));
 }
 
+// logback compresses from a temporary name while the producer runs.
+TEST_F(StoredRotations, ThatAreStillWrittenFromAnOpenFileAreNotReported) {
+  write(app, "one\n");
+  files.rename(app, app + "123.tmp");
+  files.append(app + ".1.gz", gzipped("one\n").substr(0, 10));
+  files.append(app, "two\n");
+  turns(10);
+  EXPECT_THAT(shipping.log, ElementsAre("one", "two"));
+  EXPECT_THAT(shipping.said, IsEmpty());
+}
+
+TEST_F(StoredRotations, GoBeforeARotationThatArrivesWhileTheLogIsMissing) {
+  write(app, "one\n");
+  files.rename(app, app + "-20270101");
+  ship();
+  files.append(app + "-20270102.gz", gzipped("two\n"));
+  write(app + "-20270103", "three\n");
+  EXPECT_THAT(shipping.log, ElementsAre("one", "two", "three"));
+}
+
+TEST_F(StoredRotations, AreSearchedAgainIfAClosedLogWasRenamedOutOfSight) {
+  shipping.options.files.open_files_max = 0;
+  write(app, "one\n");
+  files.append(app, "two\n");
+  files.rename(app, app + ".tmp");
+  files.create(app);
+  turns(1);
+  files.append(app + ".1.gz", gzipped(files.text(app + ".tmp")));
+  files.remove(app + ".tmp");
+  turns(1, 11'000);
+  ship();
+  EXPECT_THAT(shipping.log, ElementsAre("one", "two"));
+}
+
+TEST_F(StoredRotations, OfAnotherLogWithTheSameHeaderContinueNoFile) {
+  const std::string other = "/log/app-error.log";
+  const std::string header = std::string(head_bytes_max, '#') + "\n";
+  shipping.options.files.patterns = {app, other};
+  shipping.options.limits = {4096, 4096};
+  files.append(other, header + "error\n");
+  ship_and_stop(header);
+  files.remove(app);
+  files.append(other + ".1.gz", gzipped(files.text(other)));
+  files.create(other);
+  ship();
+  EXPECT_EQ(std::ranges::count(shipping.log, "error"), 1);
+}
+
+// An old rotation begins with all that a new log has.
+TEST_F(StoredRotations, ThatAreUnpackedAreNoLongerCopyOfAHeader) {
+  const std::string header = std::string(head_bytes_max, '#') + "\n";
+  shipping.options.limits = {4096, 4096};
+  ship_and_stop(header);
+  files.append(app + ".4", header + "old\n");
+  files.modified_ns(app + ".4") = 1;
+  ship();
+  EXPECT_EQ(std::ranges::count(shipping.log, "old"), 0);
+}
+
+// winston forgets its counter at a restart.
+TEST_F(StoredRotations, DoNotHideANewFileOfTheSameName) {
+  shipping.options.files.patterns = {"/log/app*"};
+  files.append("/log/app.1.log.gz", gzipped("old\n"));
+  write(app, "one\n");
+  write("/log/app.1.log", "two\n");
+  EXPECT_THAT(shipping.log, ElementsAre("one", "two"));
+}
+
 TEST_F(StoredRotations, OfSeveralMembersAndLogsAreDecompressedInLinearTime) {
   shipping.options.files.patterns = {"/log/*.log"};
   shipping.options.limits = {4096, 4096};
