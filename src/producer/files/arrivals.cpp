@@ -187,12 +187,17 @@ void Arrivals::keep_positions(Log& log) {
   }
 }
 
-// The log's own file comes first, so that the others can be its copies. They follow from the oldest.
+// The log's own file comes first, so that the others can be its copies, and so does a file such as app.1.log that has
+// rotations itself. The others follow from the oldest.
 bool Arrivals::welcome(Log& log) {
   std::vector<Arrival> arrivals = arrivals_of(log, Scope::all_records);
-  std::ranges::sort(arrivals, [](const Arrival& left, const Arrival& right) {
-    return std::tuple(!left.is_current, left.seen.info.modified_ns, right.seen.path) <
-           std::tuple(!right.is_current, right.seen.info.modified_ns, left.seen.path);
+  std::set<std::string> with_rotations;
+  for (const Arrival& each : arrivals) with_rotations.insert(each.seen.rotated_from);
+  const auto rank = [&](const Arrival& each) {
+    return std::tuple(!each.is_current, !with_rotations.contains(each.seen.path), each.seen.info.modified_ns);
+  };
+  std::ranges::sort(arrivals, [&](const Arrival& left, const Arrival& right) {
+    return std::tuple(rank(left), right.seen.path) < std::tuple(rank(right), left.seen.path);
   });
   const std::uint32_t last_old_key = table_.last_key();
   if (std::ranges::all_of(arrivals, [&](Arrival& each) { return judge(log, each, Scope::all_records); }))
@@ -205,6 +210,16 @@ bool Arrivals::welcome(Log& log) {
 }
 
 void Arrivals::conclude(Log& log) {
+  // These records move only now, when the others have found their files and times.
+  const auto is_misplaced = [](const auto& each) { return each->may_be_misplaced; };
+  for (auto next = std::ranges::find_if(log.files, is_misplaced); next != log.files.end();
+       next = std::ranges::find_if(log.files, is_misplaced)) {
+    Followed& each = **next;
+    each.may_be_misplaced = false;
+    // renamecopy makes its copy after the logger has begun the next file, so that file may well be older.
+    table_.move_by_age(each, FileTable::Passing::only_rotated);
+    put_before_own_log(log, each);
+  }
   const bool has_writer =
       any_file(log, [](const Followed& each) { return each.is_last() && each.record.size > 0; });
   for (const auto& each : log.files) {
@@ -417,7 +432,7 @@ Result<void> Arrivals::continue_record(Followed& lost, const Arrival& arrival, C
   lost.info = candidate.info();
   if (!match.had_name) {
     // A copy has the time at which it was made. That tells something only if the record may have been a header.
-    if (match.relation == Relation::longer) table_.move_by_age(lost);
+    lost.may_be_misplaced = match.relation == Relation::longer;
     put_before_own_log(table_.logs().at(record.log), lost);
   }
   adopt(lost, candidate, facts.name == Facts::Name::log);

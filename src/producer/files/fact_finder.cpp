@@ -161,11 +161,18 @@ const FileRecord* FactFinder::live_log_at(const Log& log, const Seen& seen) cons
   return nullptr;
 }
 
-// A logger may use the name of its archive again after a restart, as winston does.
-bool FactFinder::differs_from_archive(const Seen& seen, const Candidate& candidate) const {
-  const auto archived =
-      files_.open(seen.path + ".gz").and_then([](const auto& file) { return beginning_of_gzip(*file); });
-  return archived && !candidate.agrees_with(archived->text);
+// Archives knows only names, and those are used again.
+void FactFinder::check_archive(const Seen& seen, const Candidate& candidate, Facts& facts) const {
+  if (!has_archive(facts)) return;
+  const auto archive = files_.open(seen.path + ".gz");
+  if (!archive) return;
+  // An archive that was written after the file is being made from it.
+  if ((*archive)->info().value_or(FileInfo()).modified_ns > seen.info.modified_ns)
+    facts.archive = Facts::Archive::is_new;
+  if (facts.name != Facts::Name::ambiguous) return;
+  // winston forgets its counter at a restart, and writes other lines under the name of its archive.
+  const Result<GzipBeginning> archived = beginning_of_gzip(**archive);
+  if (archived && !candidate.agrees_with(archived->text)) facts.archive = Facts::Archive::none;
 }
 
 Result<Facts> FactFinder::facts_of(Log& log, Arrival& arrival, const Candidate& candidate, Scope scope) {
@@ -179,8 +186,7 @@ Result<Facts> FactFinder::facts_of(Log& log, Arrival& arrival, const Candidate& 
   if (!arrival.is_current) {
     arrival.own_path = lister_.path_as_other_log(log, seen);
     facts.name = arrival.own_path.empty() ? Facts::Name::rotation : Facts::Name::ambiguous;
-    if (facts.name == Facts::Name::ambiguous && has_archive(facts) && differs_from_archive(seen, candidate))
-      facts.archive = Facts::Archive::none;
+    check_archive(seen, candidate, facts);
     facts.is_matched = !lister_.matching_path(log.path, seen).empty();
     facts.follows_log = facts.name == Facts::Name::rotation && facts.is_matched && follows_log(log, seen);
     facts.is_second_rotation = !seen.rotated_from.empty();

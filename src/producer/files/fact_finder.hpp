@@ -39,7 +39,7 @@ class FactFinder {
   Result<Facts> facts_of(Log& log, Arrival& arrival, const Candidate& candidate, Scope scope);
 
  private:
-  bool differs_from_archive(const Seen& seen, const Candidate& candidate) const;
+  void check_archive(const Seen& seen, const Candidate& candidate, Facts& facts) const;
   const FileRecord* live_log_at(const Log& log, const Seen& seen) const;
   Result<void> add_matches(Log& log, const Arrival& arrival, const Candidate& candidate, Scope scope,
                            Facts& facts);

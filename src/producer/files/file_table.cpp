@@ -98,20 +98,15 @@ void FileTable::insert_by_age(Log& log, std::unique_ptr<Followed> file) {
   log.files.insert(older.base(), std::move(file));
 }
 
-void FileTable::move_by_age(Followed& each) {
+void FileTable::move_by_age(Followed& each, Passing passing) {
   Log& log = logs_.at(each.record.log);
   const auto position = std::ranges::find(log.files, &each, &std::unique_ptr<Followed>::get);
-  // A lost file may have been written after its record's time, so that time moves no file after it.
-  const auto is_passed = [&](const auto& later) { return is_older(*later, each); };
-  const auto is_surely_passed = [&](const auto& later) {
-    return is_passed(later) && !later->is_missing && !later->is_displaced;
-  };
-  if (std::any_of(position + 1, log.files.end(), is_passed) &&
-      std::none_of(position + 1, log.files.end(), is_surely_passed))
-    return;
-  std::unique_ptr<Followed> moved = std::move(*position);
-  log.files.erase(position);
-  insert_by_age(log, std::move(moved));
+  const auto older =
+      std::find_if(log.files.rbegin(), std::reverse_iterator(position + 1), [&](const auto& later) {
+        return (passing == Passing::all || later->record.path != log.path) && is_older(*later, each);
+      });
+  std::rotate(position, position + 1, older.base());
+  touch(log.path);
 }
 
 void FileTable::unclaim(const Followed& each) {

@@ -51,7 +51,9 @@ class FileTable {
   Followed& add_record(Log& log, const std::string& path, const FileInfo& info, const Content& content);
   std::uint32_t last_key() const { return last_key_; }
   void insert_by_age(Log& log, std::unique_ptr<Followed> file);
-  void move_by_age(Followed& each);
+  enum class Passing { all, only_rotated };
+  // Moves a record that has got a newer file after the older ones.
+  void move_by_age(Followed& each, Passing passing);
   // Marks the file as gone. Its record stays while a batch in flight needs it.
   void drop(Followed& each);
   // Drops the file, and remembers it among the former ones.

@@ -88,6 +88,8 @@ struct Followed {
   bool keeps_position = false;
   // The file has changed in a way that the next look has to examine, even if its size and time are the same.
   bool is_stale = false;
+  // The record has moved to a longer copy, which may be of a later rotation than the record's place in the log says.
+  bool may_be_misplaced = false;
   // This run has said that the record has moved to a new file of the same name, as each rsync causes.
   bool was_announced = false;
   // These are the numbers of the last looks that have found a change, and that have moved the record to a copy.

@@ -121,7 +121,7 @@ bool Recovery::carry_out(const RotationSearch& search) {
   // Such a record takes its place by the time of its file. Counted files keep the order of their numbers.
   if (std::ranges::none_of(log.files, [](const auto& each) { return follows_its_log(each->record); })) {
     std::ranges::sort(grown, {}, [](const Followed* each) { return each->info.modified_ns; });
-    for (Followed* each : grown) table_.move_by_age(*each);
+    for (Followed* each : grown) table_.move_by_age(*each, FileTable::Passing::all);
   }
   for (const auto& [path, error] : search.unreadable()) {
     if (std::ranges::contains(log.unreadable_rotations, path)) continue;

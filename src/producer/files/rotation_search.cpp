@@ -30,6 +30,14 @@ bool is_twin(const FileRecord& record, const StoredFile& file) {
          file.modified_ns() - record.modified_ns < std::chrono::nanoseconds(complete_after).count();
 }
 
+// No rotation renames a dated file again, so a longer file of another name just has the same header.
+bool has_other_date(const FileRecord& record, const StoredFile& file) {
+  const std::string name = name_of(record.path);
+  const std::string other = name_of(file.plain_path());
+  return is_dated(name, name_of(record.log)) && other != name &&
+         !std::ranges::contains(names_before_rotation(other), name);
+}
+
 }  // namespace
 
 void RotationSearch::run(std::vector<std::string> paths) {
@@ -243,7 +251,9 @@ RotationSearch::Entry* RotationSearch::find_file_of(const Followed& lost) {
       return !other->is_ignored && is_twin(*other, entry.file);
     };
     const bool is_longer = entry.file.whole().place > seen.place;
-    if (is_longer && std::ranges::any_of(all_records(), has_shipped_it)) continue;
+    if (is_longer &&
+        (has_other_date(record, entry.file) || std::ranges::any_of(all_records(), has_shipped_it)))
+      continue;
     // An empty record fits every file, so the file must also pass for a later rotation.
     const bool is_new =
         entry.file.modified_ns() > record.followed_ns && !is_named_as_older(entry, since_ns - 1);
@@ -258,7 +268,11 @@ RotationSearch::Entry* RotationSearch::find_file_of(const Followed& lost) {
 RotationSearch::Entry* RotationSearch::find_short_copy_of(const Followed& lost) {
   const Content seen = last_seen(lost);
   Entry* found = nullptr;
-  if (seen.head.bytes == 0) return found;
+  // A copy that was seen beside the log goes before any file that merely begins like it.
+  const auto is_its_copy = [&](const auto& each) {
+    return each->record.copy_of == lost.record.key && each->is_listed && !each->is_gone;
+  };
+  if (seen.head.bytes == 0 || std::ranges::any_of(log_.files, is_its_copy)) return found;
   std::int64_t since_ns = lost.record.followed_ns;
   for (const FileRecord* other : all_records()) {
     if (other->key >= lost.record.key || other->is_ignored) continue;

@@ -278,6 +278,7 @@ class History {
     std::ptrdiff_t previous = -1;
     // A file with a long header can be taken for the successor of one that is gone.
     bool follows_lost_file = false;
+    bool follows_false_rotation = false;
     for (const Generation& file : logger.generations) {
       // Each daily file may be a log of its own, and so may each counted one once the first is gone.
       if (logger.style == Style::daily ||
@@ -286,8 +287,8 @@ class History {
       for (const Generation::Line& line : file.lines) {
         const auto stored = positions_.find(line.text);
         if (stored == positions_.end()) {
-          const bool may_be_missing =
-              line.fate == Fate::destroyed || file.may_be_skipped || follows_lost_file;
+          const bool may_be_missing = line.fate == Fate::destroyed || file.may_be_skipped ||
+                                      follows_lost_file || follows_false_rotation;
           ASSERT_TRUE(
               unwanted_.contains(line.text) || line.fate == Fate::destroyed_unseen ||
               (may_be_missing && was_named(file, file.may_be_skipped ? file.opened_at : line.written_at)))
@@ -303,8 +304,9 @@ class History {
         ASSERT_LT(std::exchange(previous, position), position) << line.text << " is stored too early\n"
                                                                << report();
       }
-      // A log such as web.1.log that begins during a rotation of web.log may have been taken for that rotation.
-      if (file.is_destroyed && &file == &logger.generations.front() && logger.path == "/log/web.1.log" &&
+      // Once it is gone, a file of a log such as web.1.log may pass for a rotation of web.log.
+      follows_false_rotation = file.is_destroyed && logger.path == "/log/web.1.log";
+      if (follows_false_rotation && &file == &logger.generations.front() &&
           file.opened_at > world_.started_at)
         previous = -1;
       follows_lost_file = follows_lost_file || ((file.is_destroyed || logger.style == Style::renamecopy) &&

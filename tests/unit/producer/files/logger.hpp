@@ -179,6 +179,7 @@ class Logger {
     const std::string line = file->lines[world_.pick(static_cast<int>(file->lines.size()))].text + "\n";
     std::string text = files().text(file->path);
     if (const auto at = text.find(line); at != std::string::npos) text.erase(at, line.size());
+    if (style == Style::renamecopy && !header.empty() && text == header) return;
     file->was_rewritten = is_editing_ = true;
     needs_anchor_ = true;
     later("write the edited " + file->path, [=, this] { files().append(file->path + "~sed", text); });
