@@ -94,12 +94,12 @@ Verdict classify_successor(const Facts& facts, const Match* lost) {
 }
 
 Verdict classify_log(const Facts& facts, const Evidence& evidence) {
-  // A log such as app.1.log was overwritten with a copy of app.log.
-  if (evidence.original_log != nullptr)
-    return skip("copy-at-log-name", SkipReason::copy, evidence.original_log);
   // gunzip may still be writing the log out of its own archive.
   if (facts.archive == Archive::is_known && may_be_own_archive(facts) && may_be_unfinished(facts))
     return wait("log-being-unpacked");
+  // A log such as app.1.log was overwritten with a copy of app.log.
+  if (evidence.original_log != nullptr)
+    return skip("copy-at-log-name", SkipReason::copy, evidence.original_log);
   // The log was compressed and decompressed.
   if (evidence.archived != nullptr) return ship_rest("log-unpacked", evidence.archived);
   // A logger has begun a new file.

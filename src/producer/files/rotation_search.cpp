@@ -254,6 +254,7 @@ RotationSearch::Entry* RotationSearch::find_file_of(const Followed& lost) {
     if (is_longer &&
         (has_other_date(record, entry.file) || std::ranges::any_of(all_records(), has_shipped_it)))
       continue;
+    if (is_longer && !had_name && is_of_other_log(entry.file.plain_path())) continue;
     // An empty record fits every file, so the file must also pass for a later rotation.
     const bool is_new =
         entry.file.modified_ns() > record.followed_ns && !is_named_as_older(entry, since_ns - 1);
