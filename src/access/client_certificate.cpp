@@ -35,10 +35,10 @@ std::string grant_in_uri(std::string_view uri) {
   return grant;
 }
 
-// Syslog needs `append`, Kafka's clients need `append` or `read`, and etcd's need keys. The last two may also have `operate`. The other
+// Syslog needs `append`, Kafka's clients need `append`, `monitor` or `view`, and etcd's need keys. The last two may also have `operate`. The other
 // permissions are of use over HTTP and packets only, which take no certificate.
 bool is_for_certificate(const Grant& grant) {
-  return (grant.has(Right::append) || grant.has(Right::read) || grant.has(Right::keys)) &&
+  return (grant.has(Right::append) || grant.has(Right::monitor) || grant.has(Right::keys)) &&
          !grant.has(Right::services) && !grant.has(Right::backup) && host_prefixes_of(grant).empty();
 }
 
@@ -50,8 +50,9 @@ Result<std::string> make_client_certificate(const Keys& keys, std::string_view t
   if (!is_for_certificate(*grant))
     return failure(
         std::errc::invalid_argument,
-        "a certificate is for syslog and for clients of Kafka and etcd: it needs append, read, "
-        "get or put, and may have manage or operate beside these; other programs log in with a token");
+        "a certificate is for syslog and for clients of Kafka and etcd: it needs append, monitor, view, "
+        "read, "
+        "get or put, and may have group, manage or operate beside these; other programs log in with a token");
   const PrivateKey key = new_node_key();
   const Certificate certificate =
       certificate_of_client(*key, uri_of(text), keys.client_authority(), grant->ends_ms());

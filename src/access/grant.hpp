@@ -22,19 +22,24 @@ namespace bellwether::access {
 enum class Right {
   none,   // not even a token
   token,  // any token
-  // These three are for some topic. Grant::may_use_log() says for which.
-  read,
+  // These four are for some topic, and Grant::may_use_topic() says for which. `view` includes `monitor`.
+  monitor,
+  view,
   append,
   manage,
+  // For some group. Grant::covers() says for which.
+  group,
   // For some key of the store. Grant::may_get() and may_put() say for which.
   keys,
-  // To change services, and to see what their checks have said.
+  // For some service. Grant::covers() says for which.
   services,
   backup,   // the whole log and state, for a copy outside of the cluster
   operate,  // members, leadership, checkpoints
   member,   // the secret itself: no grant has this right
 };
 std::string_view to_string(Right right);
+// Returns the word that gives `monitor`, `view`, `group` or `services` for this name, or for all names if it is empty.
+std::string word_for(Right right, std::string_view name);
 
 class Grant {
  public:
@@ -44,6 +49,9 @@ class Grant {
   // Errors: see above. `until=` is one, too, because the JWT sets the end.
   static Result<Grant> of_login(std::string name, std::string_view rights, std::uint64_t ends_ms,
                                 const Fingerprint& key);
+  // Fails if `read` stands beside `group`, which would only look confined. read() has checked that. A login may get
+  // the two words from different rules, so its rules are checked one by one.
+  Result<void> check_confinement() const;
 
   const std::string& name() const { return name_; }
   // Returns what stands behind the name: `append put=billing/ until=2027-06-30`.
@@ -67,17 +75,21 @@ class Grant {
   bool may_get(std::string_view keys) const;
   bool may_put(std::string_view keys) const;
   bool may_put_some() const { return !writable_.empty(); }
-  // `right` is `read`, `append` or `manage`. The empty name stands for all topics (LG8).
-  bool may_use_topic(Right right, std::string_view name) const;
-  // Returns the topics of such a permission: exact names, and prefixes with a * after them.
-  const std::vector<std::string>& topics(Right right) const;
+  // `right` is a permission for topics, groups or services. The empty name stands for all of them (LG8).
+  bool covers(Right right, std::string_view name) const;
+  bool may_use_topic(Right right, std::string_view name) const { return covers(right, name); }
+  // Returns the names of such a permission: exact names, and prefixes with a * after them.
+  const std::vector<std::string>& names(Right right) const;
+  const std::vector<std::string>& topics(Right right) const { return names(right); }
   const std::vector<std::string>& readable_keys() const { return readable_; }
   const std::vector<std::string>& writable_keys() const { return writable_; }
 
  private:
   Result<void> add_words(std::string_view text);
   Result<void> add(std::string_view word);
-  Result<void> add_topics(Right right, std::string_view verb, std::string_view word);
+  Result<void> add_topics(Right right, std::string_view prefix_word, std::string_view word);
+  Result<void> add_name(Right right, std::string_view word);
+  void allow(Right right, const std::string& pattern);
 
   std::string name_;
   std::string email_;
@@ -88,7 +100,7 @@ class Grant {
   // Prefixes of keys. An empty prefix stands for all keys.
   std::vector<std::string> readable_;
   std::vector<std::string> writable_;
-  std::map<Right, std::vector<std::string>> topics_;
+  std::map<Right, std::vector<std::string>> names_;
 };
 
 constexpr std::size_t grant_bytes_max = 256;

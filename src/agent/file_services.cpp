@@ -119,7 +119,7 @@ void FileServices::add_standing_checks() {
       if (!places.empty() && places.front().id == service.id) continue;
       ++*in_flight;
       registry_.add_check(
-          service.id, defined, {}, service::own_work, [id = service.id, finish](const auto& added) {
+          service.id, defined, {}, service::Actor(), [id = service.id, finish](const auto& added) {
             if (!added)
               node::log::warn(
                   "the service " + id +

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <limits>
 #include <memory>
 #include <nlohmann/json.hpp>
 #include <utility>
@@ -12,6 +13,7 @@
 #include "agent/forwarder.hpp"
 #include "api/consul/kv_query.hpp"
 #include "api/http/permission.hpp"
+#include "base/join.hpp"
 #include "node/report/log.hpp"
 #include "settings/credentials.hpp"
 #include "settings/login_files.hpp"
@@ -29,14 +31,27 @@ bool fits_in_header(std::string_view token) {
   return std::ranges::all_of(token, [](char c) { return c > ' ' && c <= '~'; });
 }
 
+// Returns the words for the services that the response of GET /v1/token allows.
+std::string services_in(const nlohmann::json& fields) {
+  if (fields["services"] == true) return "services";
+  std::string words;
+  for (const nlohmann::json& pattern : fields.value("service_names", nlohmann::json::array())) {
+    std::string name = pattern.is_string() ? pattern.get<std::string>() : "";
+    // A prefix ends in a separator, by which the word marks it, too.
+    if (name.ends_with('*')) name.pop_back();
+    if (!name.empty()) add_to_list(words, access::word_for(access::Right::services, name), " ");
+  }
+  return words;
+}
+
 // Returns null if the body is not that of GET /v1/token.
 service::GrantPtr grant_described_by(const std::string& body) {
   const auto fields = nlohmann::json::parse(body, nullptr, false);
   if (!fields.is_object() || !fields.contains("services")) return nullptr;
   const std::string name =
       fields.value("name", nlohmann::json()).is_string() ? fields.value("name", "") : "anybody";
-  const auto grant =
-      access::Grant::read(access::as_name(name) + (fields["services"] == true ? " services" : ""));
+  const auto grant = access::Grant::of_login(access::as_name(name), services_in(fields),
+                                             std::numeric_limits<std::uint64_t>::max(), {});
   return grant ? std::make_shared<const access::Grant>(*grant) : nullptr;
 }
 

@@ -26,7 +26,7 @@ add_executable(bellwetherctl
   keys/delete_command.cpp keys/import_command.cpp keys/key_lines.cpp keys/put_command.cpp keys/revision_skip.cpp
   keys/store_commands.cpp keys/watch_key_command.cpp
   queues/job_guard.cpp queues/redrive_claim.cpp queues/worker_group.cpp
-  queues/job_process.cpp queues/queue_command.cpp queues/queue_options.cpp queues/redrive_command.cpp queues/work_command.cpp
+  queues/job_process.cpp queues/letter_copies.cpp queues/queue_command.cpp queues/queue_options.cpp queues/redrive_command.cpp queues/work_command.cpp
   schemas/connections.cpp schemas/copy_command.cpp
   services/hosts_command.cpp services/register_command.cpp services/service_options.cpp services/services_command.cpp
   topics/append_command.cpp topics/bench_command.cpp topics/group_commands.cpp topics/group_reset.cpp topics/group_view.cpp

@@ -85,7 +85,7 @@ Rule read_rule(const Json& entry) {
     throw BadEntry{R"(a rule needs "if" with at least one claim, such as {"groups": "billing"})"};
   const Json* allow = field_of(entry, "allow");
   if (allow == nullptr || !allow->is_string())
-    throw BadEntry{R"(a rule needs "allow" with permissions, such as "read=orders put=billing/")"};
+    throw BadEntry{R"(a rule needs "allow" with permissions, such as "view=orders group=billing")"};
   Rule rule;
   for (const auto& condition : conditions->items())
     rule.conditions[claim_named(condition.key())] = value_of_condition(condition.key(), condition.value());
@@ -95,8 +95,8 @@ Rule read_rule(const Json& entry) {
     add_to_list(rights, word, " ");
     rule.permissions.push_back(word);
   }
-  if (const auto grant = access::Grant::of_login({}, rights, 0, {}); !grant)
-    throw BadEntry{grant.error().what};
+  const auto checked = access::Grant::of_login({}, rights, 0, {}).and_then(&access::Grant::check_confinement);
+  if (!checked) throw BadEntry{checked.error().what};
   return rule;
 }
 

@@ -11,6 +11,7 @@
 #include "node/append_check.hpp"
 #include "node/joining/other_clusters.hpp"
 #include "node/report/log.hpp"
+#include "node/report/packet_audit.hpp"
 #include "node/report/refusals.hpp"
 #include "service/audit.hpp"
 #include "service/job_queues.hpp"
@@ -208,11 +209,48 @@ void Dispatcher::take(const Asker& asker, AppendRequest&& request) {
                               {.is_gone = [connection] { return !connection->is_open(); }});
 }
 
+// A request that is submitted at once outlives its connection, so its client cannot avoid the line by disconnecting.
+// One that has to wait is dropped with its connection, which bounds its memory.
+Asker Dispatcher::auditing(const Asker& asker, bool is_due, Audit audit) {
+  Asker audited{is_due ? nullptr : asker.connection, asker.slot, {}};
+  audited.callback = [this, asker, audit = std::move(audit)](const replication::Answer& given) {
+    audit(packet_for(given, engine_.replica()));
+    on_answer(asker, given);
+  };
+  return audited;
+}
+
+Dispatcher::Audit Dispatcher::creation_audit(const Asker& asker, const std::string& topic) {
+  return [audit = service::audit_creation(service_, actor_of(asker.connection), topic)](
+             const Packet& response) { audit(std::get_if<ErrorAnswer>(&response)); };
+}
+
+// Reception has let a token's request pass only with one small transaction.
+Dispatcher::Audit Dispatcher::key_audit(const Asker& asker, const RunRequest& request) {
+  const auto commands = command::read(request.commands.span(), 1);
+  const auto* transaction = commands ? std::get_if<command::Transaction>(&commands->front()) : nullptr;
+  const auto audit = transaction == nullptr
+                         ? service::KeyAudit()
+                         : service::KeyAudit(service_, actor_of(asker.connection), *transaction);
+  return [audit](const Packet& response) {
+    if (const auto* error = std::get_if<ErrorAnswer>(&response))
+      return audit.on_outcome(tl::unexpected(*error));
+    const auto* ran = std::get_if<Ran>(&response);
+    if (const auto outcomes = ran == nullptr ? std::nullopt : read_outcomes(ran->outcomes.span(), 1))
+      audit.on_outcome(outcomes->front());
+  };
+}
+
 void Dispatcher::append_in_turn(const Asker& asker, AppendRequest&& request) {
   const std::size_t bytes = request.messages.size();
-  if (engine_.append_queue().may_append(bytes)) return void(engine_.append(asker, request));
+  const bool is_due = engine_.append_queue().may_append(bytes);
+  // Without a token, the sender may be a member, which writes the line for its own client.
+  const bool creates = asker.connection->standing().grant && service::would_create(service_, request.to.log);
+  if (is_due && !creates) return void(engine_.append(asker, request));
+  const Asker audited = creates ? auditing(asker, is_due, creation_audit(asker, request.to.log)) : asker;
+  if (is_due) return void(engine_.append(audited, request));
   asker.connection->pause_input(std::max<std::size_t>(bytes, 1));
-  engine_.append_later(asker, std::move(request),
+  engine_.append_later(audited, std::move(request),
                        [connection = asker.connection](auto) { connection->resume_input(); });
 }
 
@@ -233,9 +271,12 @@ void Dispatcher::take(const Asker& asker, const RunRequest& request) {
       request.sequence == 1 && asker.connection && asker.connection->standing().grant;
   if (is_new_of_token && !may_begin_caller())
     return answer(asker, Packet(explain({ErrorCode::busy, nobody, {}, {}}, engine_.replica())));
-  if (engine_.may_run(request)) return void(engine_.run(asker, request));
+  const bool is_due = engine_.may_run(request);
+  const bool is_of_token = asker.connection && asker.connection->standing().grant;
+  const Asker audited = is_of_token ? auditing(asker, is_due, key_audit(asker, request)) : asker;
+  if (is_due) return void(engine_.run(audited, request));
   asker.connection->pause_input(request.commands.size());
-  engine_.run_later(asker, request, [connection = asker.connection](auto) { connection->resume_input(); });
+  engine_.run_later(audited, request, [connection = asker.connection](auto) { connection->resume_input(); });
 }
 
 // The request outlives its connection, so a client cannot avoid the audit line by disconnecting.
@@ -244,13 +285,17 @@ void Dispatcher::take(const Asker& asker, const ChangeLogRequest& request) {
   const state::NamedLog* topic = engine_.replica().tail_state().logs().find(request.log);
   const bool is_void =
       request.action == ChangeLogRequest::Action::remove && (topic == nullptr || topic->id != request.id);
-  const service::OnReply<Done> respond = [asker, request, is_void](const auto& response) {
+  service::OnReply<Done> respond = [asker, request, is_void](const auto& response) {
     const auto& grant = asker.connection->standing().grant;
     const std::string what = service::audit_of(request, response);
     if (!what.empty() && !is_void && (grant || !request.is_forwarded))
       log::info(service::audit_line(grant ? &*grant : nullptr, asker.connection->remote(), "native", what));
     answer(asker, response ? Packet(*response) : Packet(response.error()));
   };
+  if (request.action == ChangeLogRequest::Action::ensure &&
+      (asker.connection->standing().grant || !request.is_forwarded))
+    respond =
+        service::auditing_creation(service_, actor_of(asker.connection), request.log, std::move(respond));
   // The service finds the empty ranges of a trim (TX22).
   service::LogService& logs = *service_.logs();
   if (request.action == ChangeLogRequest::Action::trim && logs.leadership().is_here() &&

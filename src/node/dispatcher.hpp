@@ -68,6 +68,11 @@ class Dispatcher : public transport::PacketHandler {
   void take(const Asker& asker, const AnswerPacket& packet);  // an answer is no request
 
   void refuse_below_floor(const Asker& asker, const std::string& address, ErrorAnswer why);
+  // This function gets the response to a request, and writes its audit line.
+  using Audit = std::function<void(const Packet&)>;
+  Asker auditing(const Asker& asker, bool is_due, Audit audit);
+  Audit creation_audit(const Asker& asker, const std::string& topic);
+  Audit key_audit(const Asker& asker, const RunRequest& request);
   void append_in_turn(const Asker& asker, AppendRequest&& request);
   bool may_begin_caller();
   Joined joined_as(NodeId id) const;

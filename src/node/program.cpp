@@ -448,4 +448,11 @@ void Program::exit(int status) {
   });
 }
 
+void Program::end_audit_periods_at(service::AuditTrail::Clock::time_point time) {
+  audit_timer_.expires_at(time);
+  audit_timer_.async_wait([this](const std::error_code& cancelled) {
+    if (!cancelled) audit_trail_.end_periods(service::AuditTrail::Clock::now());
+  });
+}
+
 }  // namespace bellwether::node

@@ -91,6 +91,7 @@ class Program {
   void explain_how_to_leave();
   void fail(const std::string& why, int status = exit_status::failed);
   bool did(const OwnData::Done& done);  // false: this process ends for that reason
+  void end_audit_periods_at(service::AuditTrail::Clock::time_point time);
   void restart();
   void exit(int status);
 
@@ -114,8 +115,10 @@ class Program {
   DurableSignal durable_{io_, [this](RecordNumber upto) { on_durable(upto); }};
   OwnData data_;
   std::optional<FileWatch> file_watch_;
-  Reception reception_{metrics_};
-  ServiceReception service_{metrics_, own_names(options_), options_};
+  asio::steady_timer audit_timer_{io_};
+  service::AuditTrail audit_trail_{log::info, std::bind_front(&Program::end_audit_periods_at, this)};
+  Reception reception_{metrics_, audit_trail_};
+  ServiceReception service_{metrics_, audit_trail_, own_names(options_), options_};
   std::unique_ptr<transport::Listener> listener_;
   std::string listens_on_;
   std::shared_ptr<transport::SyslogReceiver> syslog_;

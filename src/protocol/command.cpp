@@ -338,8 +338,8 @@ bool has_one_for_window_mode(std::span<const std::byte> bytes) {
   return has_group_edits(bytes, sets_window_mode);
 }
 
-bool has_one_for_failed_records(std::span<const std::byte> bytes) {
-  return has_group_edits(bytes, sets_failed_records);
+bool has_one_for_kept_jobs(std::span<const std::byte> bytes) {
+  return has_group_edits(bytes, sets_kept_jobs_configs);
 }
 
 bool has_one_for_logins(std::span<const std::byte> bytes) {

@@ -53,6 +53,8 @@ std::optional<std::string> refuse_group_value(const ConfigDefinition& definition
   if (definition.name == dead_letter_topic_config && !value.empty() &&
       (!is_log_name(value) || value.starts_with("__")))
     return "the name of a topic that does not begin with __";
+  if (definition.name == dead_letter_source_config && !value.empty() && !is_log_name(value))
+    return "the name of a topic";
   return definition.refuse(value);
 }
 
@@ -70,6 +72,8 @@ std::span<const ConfigDefinition> group_config_definitions() {
       bounded("consumer.heartbeat.interval.ms", "5000", 5'000, 15'000, unused),
       bounded("consumer.session.timeout.ms", "45000", 45'000, 60'000, unused),
       {dead_letter_copy_config, boolean, "false", "Whether a dead letter has the record's key and value."},
+      {dead_letter_source_config, text, "",
+       "Only the dead letters of this topic's records have their key and value."},
       {dead_letter_topic_config, text, "", "The topic that gets a dead letter for each failed record."},
       bounded("share.assignment.interval.ms", "1000", 0, 15'000, unused),
       {offset_reset_config, text, "latest", "Where the group begins when it first subscribes to a topic."},
@@ -139,8 +143,9 @@ bool sets_window_mode(std::string_view edits) {
   return edits.find(std::string(window_mode_config) + '=') != std::string_view::npos;
 }
 
-bool sets_failed_records(std::string_view edits) {
-  return edits.find(std::string(failed_records_config) + '=') != std::string_view::npos;
+bool sets_kept_jobs_configs(std::string_view edits) {
+  return edits.contains(std::string(failed_records_config) + '=') ||
+         edits.contains(std::string(dead_letter_source_config) + '=');
 }
 
 std::string edits_for_http_group(std::string_view configs) {
@@ -178,6 +183,7 @@ ShareSettings::ShareSettings(std::string_view configs) {
   heartbeat_interval_ms = integer("share.heartbeat.interval.ms");
   dead_letter_topic = text(dead_letter_topic_config);
   copies_records = ascii::equals_ignoring_case(text(dead_letter_copy_config), "true");
+  copied_topic = text(dead_letter_source_config);
   retries_failed = text(failed_records_config) == "retry";
   backoff_ms = static_cast<std::uint32_t>(integer(retry_backoff_config));
   backoff_ms_max = static_cast<std::uint32_t>(integer(retry_backoff_max_config));

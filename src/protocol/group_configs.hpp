@@ -18,6 +18,8 @@ namespace bellwether {
 
 constexpr std::string_view dead_letter_topic_config = "errors.deadletterqueue.topic.name";
 constexpr std::string_view dead_letter_copy_config = "errors.deadletterqueue.copy.record.enable";
+// Kafka lacks this config, and it needs state::kept_jobs_level.
+constexpr std::string_view dead_letter_source_config = "errors.deadletterqueue.copy.topic";
 // This is a config of the dead-letter topic.
 constexpr std::string_view dead_letter_allowance_config = "errors.deadletterqueue.group.enable";
 constexpr std::string_view offset_reset_config = "share.auto.offset.reset";
@@ -49,13 +51,13 @@ tl::expected<std::string, std::string> group_config_edit(std::string_view name,
 // Returns true if the edits set one of the configs that Kafka lacks.
 bool sets_job_configs(std::string_view edits);
 bool sets_window_mode(std::string_view edits);
-bool sets_failed_records(std::string_view edits);
+bool sets_kept_jobs_configs(std::string_view edits);
 // Returns the edits for a group that a `take` creates: those of its defaults that these configs lack (QU23).
 std::string edits_for_http_group(std::string_view configs);
 namespace command {
 // Returns true if one of these valid commands sets share.window.mode.
 bool has_one_for_window_mode(std::span<const std::byte> bytes);
-bool has_one_for_failed_records(std::span<const std::byte> bytes);
+bool has_one_for_kept_jobs(std::span<const std::byte> bytes);
 }  // namespace command
 
 struct ShareSettings {
@@ -66,6 +68,8 @@ struct ShareSettings {
 
   // Returns how long a record waits after this many attempts have ended without failing it (QU12).
   std::uint32_t backoff_after(std::uint8_t ended_attempts) const;
+
+  bool copies_records_of(std::string_view topic) const { return copies_records || topic == copied_topic; }
 
   // The start is nullopt unless it is set, because its default differs between Kafka's workers and HTTP's.
   std::optional<Start> start;
@@ -81,7 +85,9 @@ struct ShareSettings {
   std::int32_t heartbeat_interval_ms = 0;
   // The name is empty if failed records are skipped.
   std::string dead_letter_topic;
+  // Letters have copies of the records of all topics, or else only of the topic with this name, which may be empty.
   bool copies_records = false;
+  std::string copied_topic;
   // A record that has run out of attempts, and gets no dead letter, repeats its last attempt (QU23).
   bool retries_failed = false;
   // The first three are 0 if they are turned off.

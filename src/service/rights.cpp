@@ -1,6 +1,7 @@
 #include "service/rights.hpp"
 
 #include <algorithm>
+#include <array>
 #include <string>
 #include <type_traits>
 #include <utility>
@@ -24,6 +25,22 @@ ErrorAnswer denial(std::string message, std::string hint = {}) {
   return refusal(ErrorCode::refused, std::move(message), std::move(hint));
 }
 
+constexpr std::string_view denial_front = "the token of ";
+constexpr std::array dead_letter_configs = {dead_letter_copy_config, dead_letter_source_config,
+                                            dead_letter_topic_config};
+
+bool edits_dead_letters(std::string_view edits) {
+  return std::ranges::any_of(dead_letter_configs,
+                             [edits](std::string_view name) { return edits.contains(name); });
+}
+
+// The offsets of `redrive` belong to the owner of their queue, and not to a prefix that the queue's name begins.
+bool covers_group(const Grant& grant, std::string_view name) {
+  if (!name.ends_with(redrive_group_suffix)) return grant.covers(Right::group, name);
+  return grant.covers(Right::group, name.substr(0, name.size() - redrive_group_suffix.size())) ||
+         std::ranges::contains(grant.names(Right::group), name);
+}
+
 // Each of these functions returns the missing permission, spelled as for `bellwetherctl token`, or nullopt if
 // the grant has it.
 struct Missing {
@@ -34,6 +51,10 @@ struct Missing {
   static Text of_keys(const std::string& verb, std::string_view front) {
     constexpr std::size_t shown_bytes_max = 8 * 1024;
     return front.empty() ? verb + " for all keys" : verb + "=" + printable(front.substr(0, shown_bytes_max));
+  }
+  static Text of_name(Right right, std::string_view name) {
+    constexpr std::size_t shown_bytes_max = 256;
+    return access::word_for(right, name.substr(0, shown_bytes_max));
   }
   Text to_get(std::string_view front) const { return grant.may_get(front) ? Text() : of_keys("get", front); }
   Text to_put(std::string_view front) const { return grant.may_put(front) ? Text() : of_keys("put", front); }
@@ -50,6 +71,18 @@ struct Missing {
     const std::string verb(to_string(topic.right));
     return topic.name.empty() ? verb + " for all topics"
                               : verb + "=" + printable(topic.name.substr(0, shown_bytes_max));
+  }
+  Text operator()(const OfGroup& group) const {
+    return covers_group(grant, group.name) ? (*this)(Right::view) : of_name(Right::group, group.name);
+  }
+  Text operator()(const OfService& service) const {
+    return grant.covers(Right::services, service.name) ? Text() : of_name(Right::services, service.name);
+  }
+  Text operator()(const OfMemberCheck& check) const {
+    if (check.action == OfMemberCheck::Action::report_or_remove && grant.covers(Right::services, {}))
+      return std::nullopt;
+    const Text missing = (*this)(Deed::change_services);
+    return missing ? missing : (*this)(OfHost{check.node});
   }
   Text operator()(const OfHost& host) const {
     return unless(access::may_announce_host(grant, host.name), "host=" + printable(host.name));
@@ -102,10 +135,10 @@ struct Missing {
   Text operator()(const command::SkipRevisions& /*skip*/) const { return (*this)(Right::operate); }
   Text operator()(const command::Revoke&) const { return (*this)(Right::operate); }
   // refuse_partitions() checks the topics that these four commands touch.
-  Text operator()(const command::CommitOffsets&) const { return (*this)(Right::read); }
-  Text operator()(const command::DeleteOffsets&) const { return (*this)(Right::read); }
-  Text operator()(const command::DeleteGroup&) const { return (*this)(Right::read); }
-  Text operator()(const command::ConfigureGroup&) const { return (*this)(Right::read); }
+  Text operator()(const command::CommitOffsets& commit) const { return (*this)(OfGroup{commit.reader}); }
+  Text operator()(const command::DeleteOffsets& removal) const { return (*this)(OfGroup{removal.group}); }
+  Text operator()(const command::DeleteGroup& removal) const { return (*this)(OfGroup{removal.group}); }
+  Text operator()(const command::ConfigureGroup& change) const { return (*this)(OfGroup{change.group}); }
   Text operator()(const command::StoreAssignment&) const { return (*this)(Right::member); }
   Text operator()(const command::ForgetPartitions&) const { return (*this)(Right::member); }
 };
@@ -114,7 +147,7 @@ template <typename Variant>
 std::optional<ErrorAnswer> refuse_for(const Grant* grant, const Variant& wanted) {
   const auto right = grant == nullptr ? std::nullopt : std::visit(Missing{*grant}, wanted);
   if (!right) return std::nullopt;
-  return denial("the token of " + grant->name() + " lacks " + *right,
+  return denial(std::string(denial_front) + grant->name() + " lacks " + *right,
                 grant->is_login() ? "a rule in the file of --logins can allow it"
                                   : "make a token with that permission, under another name");
 }
@@ -127,7 +160,7 @@ std::optional<ErrorAnswer> refuse_lock(const Grant* grant, const AppendRequest& 
 }
 
 Need need_of(const AppendRequest& append) { return OfTopic{Right::append, append.to.name()}; }
-Need need_of(const TailRequest&) { return OfTopic{Right::read, messages_log_name}; }
+Need need_of(const TailRequest&) { return OfTopic{Right::view, messages_log_name}; }
 
 std::optional<ErrorAnswer> refuse_append_for(const Grant* grant, const AppendRequest& append) {
   auto refusal = refuse_for(grant, need_of(append));
@@ -141,8 +174,9 @@ std::optional<ErrorAnswer> refuse_change_for(const Grant* grant, const ChangeTop
   using enum ChangeTopicRequest::Action;
   if (grant == nullptr || grant->may_use_topic(Right::manage, change.log)) return std::nullopt;
   if (change.action == prepare)
-    return grant->has(Right::read) || grant->has(Right::manage) ? std::nullopt
-                                                                : refuse_for(grant, Need(Right::append));
+    return (grant->has(Right::group) && grant->has(Right::view)) || grant->has(Right::manage)
+               ? std::nullopt
+               : refuse_for(grant, Need(Right::append));
   const bool makes = change.action == ensure || change.action == make;
 
   return refuse_for(grant,
@@ -198,7 +232,7 @@ constexpr bool is_one_of = (std::is_same_v<Kind, Kinds> || ...);
 template <typename Kind>
 constexpr Right right_of_kind() {
   if (is_one_of<Kind, RegisterRequest, AppendRequest, ChangeTopicRequest>) return Right::append;
-  if (is_one_of<Kind, TailRequest, ReadRequest>) return Right::read;
+  if (is_one_of<Kind, TailRequest, ReadRequest>) return Right::view;
   if (is_one_of<Kind, RunRequest>) return Right::keys;
   if (is_one_of<Kind, BackupRequest, VerifyBucketRequest>) return Right::backup;
   if (is_one_of<Kind, RemoveRequest, MoveLeaderRequest, RevokeRequest, SnapshotRequest, PurgeRequest>)
@@ -230,6 +264,10 @@ bool is_of_proved_link(const transport::Standing& standing, const Packet& packet
 
 std::optional<ErrorAnswer> refuse(const GrantPtr& grant, const Need& need) {
   return refuse_for(grant.get(), need);
+}
+
+bool is_missing_permission(const ErrorAnswer& error) {
+  return error.code == ErrorCode::refused && error.message.starts_with(denial_front);
 }
 
 std::optional<ErrorAnswer> refuse_command(const GrantPtr& grant, const command::Command& command) {
@@ -269,7 +307,7 @@ std::optional<ErrorAnswer> refuse_packet(const transport::Standing& standing, co
   if (const auto* run = std::get_if<RunRequest>(&packet)) return refuse_run_for(grant, *run);
   if (const auto* tail = std::get_if<TailRequest>(&packet)) return refuse_for(grant, need_of(*tail));
   if (const auto* read = std::get_if<ReadRequest>(&packet))
-    return refuse_for(grant, Need(OfTopic{Right::read, read->log}));
+    return refuse_for(grant, Need(OfTopic{Right::view, read->log}));
   return refuse_for(grant, Need(right));
 }
 
@@ -302,15 +340,16 @@ Cost cost_of_use(const Grant& grant, const state::Sessions& sessions, const std:
   return {.records = used.size() + (is_by_keys ? sessions.held() : 0)};
 }
 
-std::optional<ErrorAnswer> refuse_partitions(const GrantPtr& grant,
+std::optional<ErrorAnswer> refuse_partitions(const GrantPtr& grant, Right right,
                                              const std::vector<PartitionId>& partitions,
                                              const TopicOfPartition& topic_of) {
-  if (!grant || grant->may_use_topic(Right::read, {})) return std::nullopt;
+  if (!grant || grant->may_use_topic(right, {})) return std::nullopt;
   for (const PartitionId partition : partitions) {
     const auto name = topic_of(partition);
-    if (name && !grant->may_use_topic(Right::read, *name)) {
+    if (name && !grant->may_use_topic(right, *name)) {
       return denial("the token of " + grant->name() + " may not read every topic that this group is in",
-                    "make a token with read=PREFIX for these topics, under another name");
+                    "make a token with " + std::string(to_string(right)) +
+                        "=NAME for these topics, under another name");
     }
   }
   return std::nullopt;
@@ -318,13 +357,23 @@ std::optional<ErrorAnswer> refuse_partitions(const GrantPtr& grant,
 
 std::optional<ErrorAnswer> refuse_group_configs(const GrantPtr& grant, std::string_view configs,
                                                 std::string_view edits) {
-  const auto is_edited = [edits](std::string_view name) {
-    return edits.find(name) != std::string_view::npos;
-  };
-  if (!is_edited(dead_letter_topic_config) && !is_edited(dead_letter_copy_config)) return std::nullopt;
-  if (auto refusal = refuse(grant, OfTopic{Right::read, {}})) return refusal;
-  const std::string topic = ShareSettings(edit_configs(configs, edits)).dead_letter_topic;
-  return topic.empty() ? std::nullopt : refuse(grant, OfTopic{Right::append, topic});
+  if (!grant || !edits_dead_letters(edits)) return std::nullopt;
+  const ShareSettings after(edit_configs(configs, edits));
+  // A group can come to read any topic, and the empty name stands for all of them.
+  if (after.copies_records || !after.copied_topic.empty()) {
+    const std::string_view copied = after.copies_records ? std::string_view() : after.copied_topic;
+    if (auto refusal = refuse(grant, OfTopic{Right::view, copied})) return refusal;
+  }
+  if (after.dead_letter_topic.empty()) return std::nullopt;
+  return refuse(grant, OfTopic{Right::append, after.dead_letter_topic});
+}
+
+std::string with_checked_configs(const Grant& grant, std::string_view configs, std::string edits) {
+  if (grant.may_use_topic(Right::view, {}) || !edits_dead_letters(edits)) return edits;
+  const std::string after = edit_configs(configs, edits);
+  for (const std::string_view name : dead_letter_configs)
+    edits += config_edit(name, find_config(after, name));
+  return edits;
 }
 
 std::vector<PartitionId> partitions_named_by(const command::Command& command) {
@@ -352,11 +401,11 @@ Packet status_for(const Grant* grant, Packet status) {
 
 bool may_see_key(const GrantPtr& grant, std::string_view key) { return !grant || grant->may_get(key); }
 
-// A health check's output can be a page that only a member can fetch.
-bool may_see_outputs(const GrantPtr& grant) { return !grant || grant->has(Right::services); }
+// A health check's output can be a page that only a member can fetch, so it needs the permission for all services.
+bool may_see_outputs(const GrantPtr& grant) { return !grant || grant->covers(Right::services, {}); }
 
 bool may_use_log(const GrantPtr& grant, std::string_view name) {
-  return !grant || grant->may_use_topic(Right::read, name) || grant->may_use_topic(Right::append, name) ||
+  return !grant || grant->may_use_topic(Right::monitor, name) || grant->may_use_topic(Right::append, name) ||
          grant->may_use_topic(Right::manage, name);
 }
 

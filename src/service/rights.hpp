@@ -28,22 +28,40 @@ inline const GrantPtr own_work;
 
 // These actions in the key-value store name no keys.
 enum class Deed { see_sessions, hold_sessions, end_sessions, transact, change_services, hash_keys };
-// This is the permission `read`, `append` or `manage` for the topic of that name, whether it exists or not
+// This is the permission `monitor`, `view`, `append` or `manage` for the topic of that name, whether it exists or not
 // (LG8). A token for any topic has the bare permission, so that is not enough where a topic is touched.
 struct OfTopic {
   access::Right right;
   std::string_view name;
 };
+// This is the permission to consume through the group of that name, or to change it. The group's topics are checked
+// separately (SC25).
+struct OfGroup {
+  std::string_view name;
+};
+// This is the permission to change the service of that name, and its checks (SC26).
+struct OfService {
+  std::string_view name;
+};
+// A check without a service at a member counts for the services of every team there (SC26). `node` is the member's name.
+struct OfMemberCheck {
+  enum class Action { add, report_or_remove };
+  std::string_view node;
+  Action action;
+};
 // This is the permission of an agent to announce the host of that name (AG7).
 struct OfHost {
   std::string_view name;
 };
-// A request needs a permission, an action, a permission for a topic or a host, the permission to read a range, or the
+// A request needs a permission, an action, a permission for something that has a name, the permission to read a range, or the
 // permissions for all compares and operations of a transaction.
-using Need = std::variant<access::Right, Deed, OfTopic, OfHost, const KeyRange*, const command::Transaction*>;
+using Need = std::variant<access::Right, Deed, OfTopic, OfGroup, OfService, OfMemberCheck, OfHost,
+                          const KeyRange*, const command::Transaction*>;
 
 // These functions return the reason why the grant is not enough, or nullopt if it is.
 std::optional<ErrorAnswer> refuse(const GrantPtr& grant, const Need& need);
+// Returns true if refuse() has made this error. The code `refused` also has other causes.
+bool is_missing_permission(const ErrorAnswer& error);
 // Adds what only operators may see to a StatusAnswer. A null grant allows everything.
 Packet status_for(const access::Grant* grant, Packet status);
 // refuse_use() checks the sessions that the command uses.
@@ -65,15 +83,18 @@ Cost cost_of_use(const access::Grant& grant, const state::Sessions& sessions,
 
 // Returns the name of the partition's topic, or nullopt if the partition is gone.
 using TopicOfPartition = std::function<std::optional<std::string_view>(PartitionId)>;
-// A token that may read a topic may commit offsets in it (LG8). To delete or join a consumer group, a token must be able to read every
-// topic in which the group has a committed offset. The refusal names no topic, because the token may not know of it.
-std::optional<ErrorAnswer> refuse_partitions(const GrantPtr& grant,
+// Checks `monitor` or `view` for the topics of a group's offsets (LG8). The refusal names no topic, because the token
+// may not know of it.
+std::optional<ErrorAnswer> refuse_partitions(const GrantPtr& grant, access::Right right,
                                              const std::vector<PartitionId>& partitions,
                                              const TopicOfPartition& topic_of);
-// Dead letters copy the records of whichever topics a group reads later. So a change of their configs needs `read` for
-// all topics, and `append` for the dead-letter topic. The arguments are the group's configs, and the edits to them.
+// A change of the dead-letter configs needs `append` for the letters' topic, and `view` for whatever is copied
+// afterwards (SC27). The arguments are the group's configs, and the edits to them.
 std::optional<ErrorAnswer> refuse_group_configs(const GrantPtr& grant, std::string_view configs,
                                                 std::string_view edits);
+// Returns the edits, with the other dead-letter configs set as they were checked. Otherwise two concurrent changes
+// could send the records that one token may view to a topic that only the other one has chosen.
+std::string with_checked_configs(const access::Grant& grant, std::string_view configs, std::string edits);
 std::vector<PartitionId> partitions_named_by(const command::Command& command);
 // The consumer group may be null.
 std::vector<PartitionId> partitions_read_by(const state::ConsumerGroup* group);
@@ -81,7 +102,7 @@ std::vector<PartitionId> partitions_read_by(const state::ConsumerGroup* group);
 // These functions filter responses that contain keys which the client did not name, or the output of health checks.
 bool may_see_key(const GrantPtr& grant, std::string_view key);
 bool may_see_outputs(const GrantPtr& grant);
-// Lists and suggestions show a topic only to a token that may read it, append to it, or manage it (LG8).
+// Lists and suggestions show a topic only to a token that may monitor it, append to it, or manage it (LG8).
 bool may_use_log(const GrantPtr& grant, std::string_view name);
 
 // Returns the prefix that all keys of the range share. A grant must cover that prefix, because a list with

@@ -18,7 +18,8 @@ void Service::move_leader(NodeId member, const GrantPtr& grant, OnAnswered done)
 
 // Adding a topic to a group is like joining it by Kafka's protocol, which needs all topics that its members read.
 std::optional<ErrorAnswer> Service::refuse_jobs(const JobsRequest& request, const GrantPtr& grant) {
-  if (auto denial = refuse(grant, OfTopic{access::Right::read, request.topic})) return denial;
+  if (auto denial = refuse(grant, OfGroup{request.group.text()})) return denial;
+  if (auto denial = refuse(grant, OfTopic{access::Right::view, request.topic})) return denial;
   const auto assigned_topics = assigned_topics_at(*this);
   if (!grant || request.action != JobsRequest::Action::take || store() == nullptr || !assigned_topics)
     return std::nullopt;
@@ -29,7 +30,7 @@ std::optional<ErrorAnswer> Service::refuse_jobs(const JobsRequest& request, cons
       group->find(topic->partitions.front()) != nullptr)
     return std::nullopt;
   for (const std::string& name : assigned_topics(*group).topics) {
-    if (refuse(grant, OfTopic{access::Right::read, name}))
+    if (refuse(grant, OfTopic{access::Right::view, name}))
       return refusal(ErrorCode::refused,
                      "the token of " + grant->name() + " may not read every topic of the group's members",
                      "use another group");

@@ -27,6 +27,7 @@
 
 namespace bellwether::service {
 
+class AuditTrail;
 class GroupMembers;
 class JobQueues;
 class TopicService;
@@ -111,6 +112,9 @@ class Service {
   virtual void warn(const std::string& /*text*/) {}
   // Writes a line of service/audit.hpp into the node's log.
   virtual void audit(const std::string& /*line*/) {}
+  // Returns what bounds the lines about keys, services and refusals, or null if this node writes none.
+  AuditTrail* audit_trail() const { return audit_trail_; }
+  void set_audit_trail(AuditTrail* trail) { audit_trail_ = trail; }
   // Calls `done` with Done once this node knows whose tokens were revoked while it was away, or with an ErrorAnswer.
   virtual void learn_revoked(OnAnswered done) { done(Done{}); }
   // Hands the leadership from this member to another one.
@@ -144,6 +148,7 @@ class Service {
   std::optional<ErrorAnswer> refuse_jobs(const JobsRequest& request, const GrantPtr& grant);
 
   WorkService at_once_;
+  AuditTrail* audit_trail_ = nullptr;
   Waits waits_;
   ForwardedWrites forwarded_writes_;
   std::weak_ptr<GroupMembers> group_members_;

@@ -42,8 +42,9 @@ void StoreService::remove_group(std::string name, const GrantPtr& grant, OnOutco
   read(Freshness::latest,
        [this, name = std::move(name), grant, trace, done = std::move(done)](const auto& store) {
          if (!store) return done(tl::unexpected(store.error()));
-         const auto refusal = refuse_partitions(grant, partitions_read_by(store->readers().find(name)),
-                                                std::bind_front(&StoreService::topic_of, this));
+         const auto refusal =
+             refuse_partitions(grant, access::Right::view, partitions_read_by(store->readers().find(name)),
+                               std::bind_front(&StoreService::topic_of, this));
          refusal ? done(tl::unexpected(*refusal)) : run(command::DeleteGroup{name}, done, trace);
        });
 }
@@ -53,10 +54,14 @@ void StoreService::configure_group(const command::ConfigureGroup& change, const 
   read(Freshness::latest, [this, name = std::string(change.group), edits = std::string(change.edits), grant,
                            trace, done = std::move(done)](const auto& store) {
     if (!store) return done(tl::unexpected(store.error()));
-    auto refusal = refuse_partitions(grant, partitions_read_by(store->readers().find(name)),
-                                     std::bind_front(&StoreService::topic_of, this));
-    if (!refusal) refusal = refuse_group_configs(grant, store->readers().configs_of(name), edits);
-    refusal ? done(tl::unexpected(*refusal)) : run(command::ConfigureGroup{name, edits}, done, trace);
+    auto refusal =
+        refuse_partitions(grant, access::Right::view, partitions_read_by(store->readers().find(name)),
+                          std::bind_front(&StoreService::topic_of, this));
+    const std::string_view configs = store->readers().configs_of(name);
+    if (!refusal) refusal = refuse_group_configs(grant, configs, edits);
+    if (refusal) return done(tl::unexpected(*refusal));
+    const std::string checked = with_checked_configs(*grant, configs, edits);
+    run(command::ConfigureGroup{name, checked}, done, trace);
   });
 }
 
@@ -74,7 +79,7 @@ void StoreService::run(const command::Command& command, const GrantPtr& grant, O
     return remove_group(std::string(removal->group), grant, std::move(done), requester.trace);
   if (const auto* change = std::get_if<command::ConfigureGroup>(&command))
     return configure_group(*change, grant, std::move(done), requester.trace);
-  if (auto refusal = refuse_partitions(grant, partitions_named_by(command),
+  if (auto refusal = refuse_partitions(grant, access::Right::view, partitions_named_by(command),
                                        std::bind_front(&StoreService::topic_of, this)))
     return done(tl::unexpected(*std::move(refusal)));
   const std::vector<SessionId> used = sessions_used(*grant, command);

@@ -94,6 +94,7 @@ void TopicService::transact(txn::Request request, const GrantPtr& grant, OnTrans
 void TopicService::stage(txn::Request request, const command::CommitOffsets& offsets, const GrantPtr& grant,
                          OnTransacted done) {
   auto refusal = refuse_transactional_id(grant, request.id);
+  if (!refusal) refusal = refuse(grant, OfGroup{offsets.reader});
   if (!refusal) refusal = refuse_read(grant, offsets.places);
   if (refusal) return done(tl::unexpected(*std::move(refusal)));
   command::write(request.offsets, offsets);
@@ -138,7 +139,7 @@ std::optional<ErrorAnswer> TopicService::refuse_read(const GrantPtr& grant,
   for (const auto& named : partitions) {
     const state::Topic* const topic = topic_of(named.partition);
     if (topic == nullptr || topic == allowed) continue;
-    if (auto refusal = refuse(grant, OfTopic{access::Right::read, topic->name})) return refusal;
+    if (auto refusal = refuse(grant, OfTopic{access::Right::view, topic->name})) return refusal;
     allowed = topic;
   }
   return std::nullopt;
@@ -172,7 +173,7 @@ std::unique_ptr<MessageStream> TopicService::open_stream(const StreamRequest& re
                                                          std::function<void()> on_more) {
   const auto* named = std::get_if<ReadRequest>(&request);
   const std::string_view topic = named != nullptr ? std::string_view(named->log) : messages_log_name;
-  if (auto refusal = refuse(grant, OfTopic{access::Right::read, topic}))
+  if (auto refusal = refuse(grant, OfTopic{access::Right::view, topic}))
     return std::make_unique<RefusedStream>(*std::move(refusal));
   return begin_stream(request, grant, std::move(on_more));
 }

@@ -23,7 +23,7 @@ std::uint32_t level_for_commands(const Bytes& commands, std::uint32_t present) {
   const auto bytes = commands.span();
   if (present < revision_skips_level && command::has_one_that_skips(bytes)) return revision_skips_level;
   const bool has_groups = present < kept_jobs_level && command::has_one_for_readers(bytes);
-  if (has_groups && command::has_one_for_failed_records(bytes)) return kept_jobs_level;
+  if (has_groups && command::has_one_for_kept_jobs(bytes)) return kept_jobs_level;
   if (has_groups && present < sparse_windows_level && command::has_one_for_window_mode(bytes))
     return sparse_windows_level;
   if (has_groups && present < jobs_level && command::has_one_for_jobs(bytes)) return jobs_level;

@@ -375,6 +375,7 @@ void Listener::Impl::serve_syslog(Newcomer& newcomer, Standing standing) {
   syslog_->on_refused(
       newcomer.address, ErrorCode::refused,
       standing.grant->name() + " lacks the permission append; make a certificate that has it");
+  syslog_->on_denied(newcomer.address, *standing.grant);
 }
 
 // A sender of syslog reads no response, and would go on writing records while the connection lingers.

@@ -18,6 +18,8 @@ class SyslogReceiver : public SessionMaker {
  public:
   // Counts and logs a connection that the listener closes instead of making a session for it.
   virtual void on_refused(const asio::ip::address& sender, ErrorCode reason, const std::string& why) = 0;
+  // The listener calls this after on_refused() if the reason is that the sender's grant has no `append`.
+  virtual void on_denied(const asio::ip::address& /*sender*/, const access::Grant& /*grant*/) {}
   // Returns true while a session is open, or a datagram is not stored yet.
   virtual bool has_input() = 0;
   // Asks the senders to reconnect, stores what arrives until they have closed or a few seconds have passed, and stops.

@@ -9,7 +9,7 @@ FAILOVER = "killing majority partition restart roles"
 STORE = "store locks consul_calls etcd keys_as_text waits"
 TOPICS = ("append_to log_calls log_retention committed_reads kafka kafka_transactions late_requests "
           "combinations topic_rules")
-SECURITY = "secret securing revocation rights audit closed_network forgotten_secret kafka_closed logins*"
+SECURITY = "secret securing revocation rights audit teams* closed_network forgotten_secret kafka_closed logins*"
 DISKS = ("storage damage repair power_cut disk_faults full_disk retention* archive release old_copies volume purge "
          "lost_files")
 BACKUPS = "backup* logs_restored offset_skips rebuild topic_copies release"

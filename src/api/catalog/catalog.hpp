@@ -49,6 +49,7 @@ enum class Origin : std::uint64_t { none };
 // Returns a hash of the name, whatever its case, above the id of any member.
 NodeId external_id_of(std::string_view node_name);
 bool is_external(NodeId node);
+inline std::string name_of_member(NodeId member) { return "node-" + std::to_string(number(member)); }
 // In an agent's private catalog this id takes the place of a member's (docs/internals/agent.md, AG1).
 constexpr NodeId own_host_id{std::uint64_t{1} << 62};
 // An external node is the host of an agent if it has a TTL check with this id (AG9).

@@ -41,8 +41,8 @@ void Registry::look_up_host(const std::string& name, const std::string& address,
       [node](const state::Store& store) { return find_host(store, node); }, std::move(go_on));
 }
 
-void Registry::announce_host(HostState state, Cost size, const service::GrantPtr& grant, OnFingerprint done) {
-  if (auto denial = service::refuse(grant, service::OfHost{state.name}))
+void Registry::announce_host(HostState state, Cost size, const service::Actor& actor, OnFingerprint done) {
+  if (auto denial = service::refuse(actor.grant, service::OfHost{state.name}))
     return done(tl::unexpected(*std::move(denial)));
   const auto fingerprint = std::make_shared<std::uint64_t>();
   auto pass = [this, name = state.name, address = state.address,
@@ -53,9 +53,9 @@ void Registry::announce_host(HostState state, Cost size, const service::GrantPtr
       host ? revive_host(*host, tell) : tell(false);
     });
   };
-  auto store = [this, former_address = state.former_address, size, fingerprint,
+  auto store = [this, former_address = state.former_address, size, actor, fingerprint,
                 pass = std::move(pass)](std::vector<Instance> wanted) {
-    store_host(std::move(wanted), former_address, size, fingerprint, pass);
+    store_host(std::move(wanted), former_address, size, actor, fingerprint, pass);
   };
   service_.workers().run(
       size, [state = std::move(state)]() mutable { return instances_of(std::move(state)); },
@@ -63,10 +63,13 @@ void Registry::announce_host(HostState state, Cost size, const service::GrantPtr
 }
 
 void Registry::store_host(std::vector<Instance> instances, const std::string& former_address, Cost size,
-                          const std::shared_ptr<std::uint64_t>& fingerprint, Done done) {
+                          const service::Actor& actor, const std::shared_ptr<std::uint64_t>& fingerprint,
+                          Done done) {
   const auto wanted = std::make_shared<std::vector<Instance>>(std::move(instances));
   const NodeId node = wanted->front().member;
   Task task;
+  task.actor = actor;
+  task.permission = Permission::host;
   task.places = [node](const state::Store& store) { return places_of_host(store, node); };
   task.brought = size;
   task.has_many_places = [node](const state::Store& store) { return has_many_services(store, node); };
@@ -143,13 +146,13 @@ void Registry::renew_host(const std::string& name, const std::string& address, c
   look_up_host(name, address, grant, tell, std::move(renew));
 }
 
-void Registry::remove_host(const std::string& name, const std::string& address,
-                           const service::GrantPtr& grant, Done done) {
-  OnHost remove = [this, done](const std::optional<Host>& host) {
+void Registry::remove_host(const std::string& name, const std::string& address, const service::Actor& actor,
+                           Done done) {
+  OnHost remove = [this, actor, done](const std::optional<Host>& host) {
     if (!host) return done(false);
-    remove_external_node(host->id, service::own_work, done);
+    remove_node(host->id, actor, Permission::host, done);
   };
-  look_up_host(name, address, grant, std::move(done), std::move(remove));
+  look_up_host(name, address, actor.grant, std::move(done), std::move(remove));
 }
 
 void Registry::end_sessions_of_host(const std::string& name, const std::string& address,

@@ -4,20 +4,22 @@
 #include <ranges>
 #include <utility>
 
+#include "api/catalog/change_rules.hpp"
 #include "api/catalog/external.hpp"
 #include "api/catalog/members.hpp"
 #include "api/catalog/origin.hpp"
 #include "base/random_name.hpp"
 #include "protocol/command.hpp"
 #include "protocol/error_answer.hpp"
+#include "service/audit.hpp"
 #include "state/tables.hpp"
 
 namespace bellwether::catalog {
 namespace {
 
 using Freshness = service::StoreService::Freshness;
+using service::Actor;
 using service::Deed;
-using service::GrantPtr;
 using service::own_work;
 
 tl::unexpected<ErrorAnswer> refused(ErrorCode code, std::string message, std::string hint) {
@@ -226,6 +228,7 @@ struct Reported {
   CheckState state;
   // A check that was registered anew with another TTL needs another session.
   bool has_fitting_session = false;
+  std::optional<ErrorAnswer> denial = {};
 };
 
 std::optional<Reported> reported_in(const state::Store& store, std::vector<Instance> found,
@@ -258,22 +261,32 @@ void Registry::change(Task task, Done done) {
 }
 
 void Registry::attempt(const std::shared_ptr<const Task>& task, Done done, int tries) {
-  // The edit is null if what should be changed is not there.
-  using Edited = tl::expected<std::shared_ptr<const Edit>, ErrorAnswer>;
-  auto size = [task](const state::Store& store) {
-    if (task->has_many_places && task->has_many_places(store)) return Cost{.records = services_max};
-    return size_at(store, task->places(store)) + task->brought;
+  struct Decision {
+    // The edit is null if what should be changed is not there.
+    std::shared_ptr<const Edit> edit;
+    std::string audit = {};
   };
-  auto look = [task](const state::Store& store) -> Edited {
+  using Edited = tl::expected<Decision, ErrorAnswer>;
+  const service::GrantPtr& grant = task->permission == Permission::host ? own_work : task->actor.grant;
+  auto size = [task, grant](const state::Store& store) {
+    if (task->has_many_places && task->has_many_places(store)) return Cost{.records = services_max};
+    const std::vector<Place> places = task->places(store);
+    return size_at(store, places) + cost_of_check(grant, store, places) + task->brought;
+  };
+  auto look = [task, grant](const state::Store& store) -> Edited {
     const Planned planned = task->plan(store, instances_at(store, task->places(store)));
     if (!planned) return tl::unexpected(planned.error());
-    return *planned ? std::make_shared<const Edit>(**planned, store) : nullptr;
+    if (!*planned) return Decision();
+    if (auto denial = refuse_change(grant, store, **planned)) return tl::unexpected(*std::move(denial));
+    return Decision{std::make_shared<const Edit>(**planned, store),
+                    task->actor.grant ? describe(**planned) : ""};
   };
   auto go_on = [this, task, done = std::move(done), tries](const tl::expected<Edited, ErrorAnswer>& seen) {
     if (!seen || !*seen) return done(tl::unexpected(seen ? seen->error() : seen.error()));
-    const std::shared_ptr<const Edit>& edit = **seen;
+    const std::shared_ptr<const Edit>& edit = (*seen)->edit;
     if (!edit || !edit->changes_something()) return done(edit != nullptr);
-    auto on_outcome = [this, task, done, tries, edit](const auto& outcome) {
+    auto on_outcome = [this, task, done, tries, edit, what = (*seen)->audit](const auto& outcome) {
+      service::audit_change(service_.audit_trail(), task->actor, service::audit_of(what, outcome));
       if (!outcome) return done(tl::unexpected(outcome.error()));
       // Each of these sessions would end by itself after its TTL, which may be a day.
       const auto end = [this](const SessionId& session) {
@@ -289,8 +302,8 @@ void Registry::attempt(const std::shared_ptr<const Task>& task, Done done, int t
     };
     write_edit(edit, 0, std::move(on_outcome));
   };
-  service_.store()->ask(Freshness::latest, task->grant, Deed::change_services, std::move(size),
-                        std::move(look), std::move(go_on));
+  service_.store()->ask(Freshness::latest, grant, Deed::change_services, std::move(size), std::move(look),
+                        std::move(go_on));
 }
 
 void Registry::write_edit(const std::shared_ptr<const Edit>& edit, std::size_t opened,
@@ -324,7 +337,7 @@ Registry::Places Registry::just(Place place) {
 }
 
 void Registry::add(Service service, std::vector<NewCheck> checks, Replaces replaces, Cost size,
-                   std::string_view client, const GrantPtr& grant, Done done) {
+                   std::string_view client, const Actor& actor, Done done) {
   for (const NewCheck& check : checks | std::views::take(checks_max))
     done = after_first_report(check, std::move(done));
   auto places = [id = service.id](const state::Store& store) { return places_of_service(store, id); };
@@ -345,17 +358,17 @@ void Registry::add(Service service, std::vector<NewCheck> checks, Replaces repla
     }
     return plan_to_add(store, std::move(found), members, service, origin, checks, replaces.checks);
   };
-  change({grant, std::move(places), std::move(plan), size}, std::move(done));
+  change({actor, std::move(places), std::move(plan), size}, std::move(done));
 }
 
-void Registry::remove(std::string service_id, bool is_forced, std::string_view client, const GrantPtr& grant,
+void Registry::remove(std::string service_id, bool is_forced, std::string_view client, const Actor& actor,
                       Done done) {
   // Behind NAT, another host may have the same origin and id. A repeated request must not remove its instance.
   auto plan = [is_forced, self = self()](const state::Store& store, std::vector<Instance> found) {
     if (!is_forced && !found.empty() && had_other_endpoint(store, self, found.front().place())) found.clear();
     return plan_to_remove(store, std::move(found));
   };
-  change({grant, place_of_service(std::move(service_id), client, is_forced), std::move(plan)},
+  change({actor, place_of_service(std::move(service_id), client, is_forced), std::move(plan)},
          std::move(done));
 }
 
@@ -377,26 +390,27 @@ void Registry::redefine(std::vector<Definition> wanted, CheckIds former, Cost si
                   const state::Store&, std::vector<Instance> found) {
     return plan_to_redefine(std::move(found), self, wanted, former);
   };
-  Task task{own_work, std::move(places), std::move(plan), size};
+  Task task{Actor(), std::move(places), std::move(plan), size};
   task.has_many_places = [](const state::Store& /*store*/) { return true; };
   change(std::move(task), std::move(done));
 }
 
 void Registry::remove_at(const Place& place, Done done) {
-  change({own_work, just(place), plan_to_remove}, std::move(done));
+  change({Actor(), just(place), plan_to_remove}, std::move(done));
 }
 
 void Registry::hand_over(const Place& place, std::set<NodeId> members, Done done) {
   auto plan = [members = std::move(members)](const state::Store& store, std::vector<Instance> found) {
     return plan_to_hand_over(store, std::move(found), members);
   };
-  change({own_work, just(place), std::move(plan)}, std::move(done));
+  change({Actor(), just(place), std::move(plan)}, std::move(done));
 }
 
-void Registry::add_check(std::string service_id, NewCheck check, Cost size, const GrantPtr& grant,
-                         Done done) {
-  done = after_first_report(check, std::move(done));
+void Registry::add_check(std::string service_id, NewCheck check, Cost size, const Actor& actor, Done done) {
   const bool is_of_member = service_id.empty();
+  if (auto denial = is_of_member ? refuse_new_node_check(actor.grant, self()) : std::nullopt)
+    return done(tl::unexpected(*std::move(denial)));
+  done = after_first_report(check, std::move(done));
   Places places =
       is_of_member ? just({{}, self(), {}}) : place_of_service(std::move(service_id), check.check.client);
   if (check.check.source == Source::unknown) check.check.source = source_of_calls(self());
@@ -413,19 +427,19 @@ void Registry::add_check(std::string service_id, NewCheck check, Cost size, cons
       return tl::unexpected(put.error());
     return Change{std::move(found), {std::move(next)}, std::move(new_sessions)};
   };
-  change({grant, std::move(places), std::move(plan), size}, std::move(done));
+  change({actor, std::move(places), std::move(plan), size}, std::move(done));
 }
 
-void Registry::remove_check(const std::string& check_id, std::string_view client, const GrantPtr& grant,
+void Registry::remove_check(const std::string& check_id, std::string_view client, const Actor& actor,
                             Done done) {
-  remove_check_at(place_of_check(check_id, client), check_id, grant, std::move(done));
+  remove_check_at(place_of_check(check_id, client), check_id, actor, std::move(done));
 }
 
-void Registry::remove_own_check(const std::string& check_id, const GrantPtr& grant, Done done) {
-  remove_check_at(just({{}, self(), {}}), check_id, grant, std::move(done));
+void Registry::remove_own_check(const std::string& check_id, const Actor& actor, Done done) {
+  remove_check_at(just({{}, self(), {}}), check_id, actor, std::move(done));
 }
 
-void Registry::remove_check_at(Places places, const std::string& check_id, const GrantPtr& grant, Done done) {
+void Registry::remove_check_at(Places places, const std::string& check_id, const Actor& actor, Done done) {
   auto plan = [id = check_id](const state::Store&, const std::vector<Instance>& found) -> Planned {
     const auto at = found.empty() ? std::nullopt : found.front().place_of_check(id);
     if (!at) return std::nullopt;
@@ -435,42 +449,54 @@ void Registry::remove_check_at(Places places, const std::string& check_id, const
     if (next.service.name.empty() && next.states.empty() && !is_external(next.member)) change.after.clear();
     return std::optional(std::move(change));
   };
-  change({grant, std::move(places), std::move(plan)}, std::move(done));
+  change({actor, std::move(places), std::move(plan)}, std::move(done));
 }
 
-void Registry::add_external(External external, Cost size, const GrantPtr& grant, Done done) {
+void Registry::add_external(External external, Cost size, const Actor& actor, Done done) {
   const auto shared = std::make_shared<const External>(std::move(external));
   auto places = [shared](const state::Store& store) { return places_of_external(store, *shared); };
   auto plan = [shared](const state::Store& store, const std::vector<Instance>& found) {
     return plan_external(store, found, *shared);
   };
-  change({.grant = grant, .places = places, .plan = plan, .brought = size}, std::move(done));
+  change({.actor = actor, .places = places, .plan = plan, .brought = size}, std::move(done));
 }
 
-void Registry::remove_external_service(NodeId node, const std::string& id, const GrantPtr& grant, Done done) {
+void Registry::remove_external_service(NodeId node, const std::string& id, const Actor& actor, Done done) {
   auto places = [=](const state::Store& store) {
     return as_list(place_of_external_service(store, node, id));
   };
-  change({grant, std::move(places), plan_to_remove}, std::move(done));
+  change({actor, std::move(places), plan_to_remove}, std::move(done));
 }
 
-void Registry::remove_external_check(NodeId node, const std::string& id, const GrantPtr& grant, Done done) {
+void Registry::remove_external_check(NodeId node, const std::string& id, const Actor& actor, Done done) {
   auto places = [=](const state::Store& store) { return as_list(place_of_external_check(store, node, id)); };
-  remove_check_at(std::move(places), id, grant, std::move(done));
+  remove_check_at(std::move(places), id, actor, std::move(done));
+}
+
+void Registry::remove_external_node(NodeId node, const Actor& actor, Done done) {
+  remove_node(node, actor, Permission::services, std::move(done));
 }
 
 // Small transactions remove the services, and the last one the node. The removal repeats until it finds
 // nothing, so it also removes a service that was registered between a read and its transaction.
-void Registry::remove_external_node(NodeId node, const GrantPtr& grant, Done done) {
+void Registry::remove_node(NodeId node, const Actor& actor, Permission permission, Done done) {
   auto places = [node](const state::Store& store) {
     constexpr std::size_t services_at_once = 16;
     std::vector<Place> next = places_at_external_node(store, node, services_at_once);
     if (next.size() < services_at_once) next.push_back({{}, node, {}});
     return next;
   };
-  change({grant, places, plan_to_remove}, [this, node, grant, done = std::move(done)](const auto& removed) {
+  // Each step checks all services of the node, so that a refused removal has removed nothing.
+  const service::GrantPtr& grant = permission == Permission::host ? own_work : actor.grant;
+  auto plan = [node, grant](const state::Store& store, std::vector<Instance> found) -> Planned {
+    if (auto denial = refuse_node(grant, store, node)) return tl::unexpected(*std::move(denial));
+    return plan_to_remove(store, std::move(found));
+  };
+  Task task{.actor = actor, .places = places, .plan = plan, .permission = permission};
+  if (is_confined(grant)) task.has_many_places = [](const state::Store& /*store*/) { return true; };
+  change(std::move(task), [this, node, actor, permission, done = std::move(done)](const auto& removed) {
     if (!removed || !*removed) return done(removed);
-    remove_external_node(node, grant, done);
+    remove_node(node, actor, permission, done);
   });
 }
 
@@ -480,22 +506,28 @@ Registry::Done Registry::after_first_report(const NewCheck& check, Done done) {
           done = std::move(done)](const auto& is_added) {
     if (!is_added || !*is_added) return done(is_added);
     // Another client may have removed the check already, but it was added.
-    report(id, finding, client, own_work,
+    report(id, finding, client, Actor(),
            [done](const auto& is_done) { is_done ? done(true) : done(is_done); });
   };
 }
 
 void Registry::report(const std::string& check_id, Finding finding, std::string_view client,
-                      const GrantPtr& grant, Done done) {
+                      const Actor& actor, Done done) {
   const Places places = place_of_check(check_id, client);
-  auto size = [places](const state::Store& store) { return size_at(store, places(store)); };
-  auto look = [places, check_id](const state::Store& store) {
-    return reported_in(store, instances_at(store, places(store)), check_id);
+  auto size = [places, grant = actor.grant](const state::Store& store) {
+    const std::vector<Place> found = places(store);
+    return size_at(store, found) + cost_of_check(grant, store, found);
+  };
+  auto look = [places, check_id, grant = actor.grant](const state::Store& store) {
+    auto reported = reported_in(store, instances_at(store, places(store)), check_id);
+    if (reported) reported->denial = refuse_place(grant, store, reported->place);
+    return reported;
   };
   auto go_on = [this, finding = std::move(finding), done = std::move(done)](const auto& seen) {
     if (!seen) return done(tl::unexpected(seen.error()));
     if (!*seen) return done(false);
     const Reported& known = **seen;
+    if (known.denial) return done(tl::unexpected(*known.denial));
     // A full store refuses the writes that restore the whole TTL. The shortened session (SV10) then keeps the status.
     if (!known.has_fitting_session && known.state.session != no_session &&
         known.state.finding.health == finding.health)
@@ -512,8 +544,8 @@ void Registry::report(const std::string& check_id, Finding finding, std::string_
     keep_session(known.has_fitting_session ? known.state.session : no_session, known.check->every_ms,
                  std::move(write));
   };
-  service_.store()->ask(Freshness::latest, grant, Deed::change_services, std::move(size), std::move(look),
-                        std::move(go_on));
+  service_.store()->ask(Freshness::latest, actor.grant, Deed::change_services, std::move(size),
+                        std::move(look), std::move(go_on));
 }
 
 void Registry::keep_session(const SessionId& session, std::uint64_t ttl_ms, OnSession done) {
@@ -547,7 +579,7 @@ void Registry::write_state(const Place& place, std::shared_ptr<const Check> chec
     change.after.front().states[*at] = state;
     return std::optional(std::move(change));
   };
-  change({own_work, just(place), std::move(plan)}, std::move(done));
+  change({Actor(), just(place), std::move(plan)}, std::move(done));
 }
 
 NodeId Registry::self() const { return members_of(service_).self; }

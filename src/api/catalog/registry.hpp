@@ -1,6 +1,6 @@
 // api/catalog/registry.hpp: changes the catalogue for clients of this member and for its own checks. Each change reads the store,
-// decides, and writes on condition that nothing it looked at has changed; otherwise it begins anew. The store judges the
-// client's grant at that read. The keys and sessions that follow from the change are the node's own work.
+// decides, and writes on condition that nothing it looked at has changed; otherwise it begins anew. The client's grant is
+// checked against what that read has found (change_rules.hpp). The keys and sessions that follow from the change are the node's own work.
 // Errors:  an ErrorAnswer, as those of the store.
 // Threads: the I/O thread.
 #pragma once
@@ -22,6 +22,7 @@
 #include "base/expected.hpp"
 #include "service/service.hpp"
 #include "service/store_service.hpp"
+#include "service/token_audit.hpp"
 
 namespace bellwether::catalog {
 
@@ -80,10 +81,10 @@ class Registry {
   // that is not named again stays, unless `replaces.checks`. An instance at another member moves here if it belongs to the same
   // program (origin.hpp). `size` is that of the service with these checks, and `client` is the caller's IP address.
   void add(Service service, std::vector<NewCheck> checks, Replaces replaces, Cost size,
-           std::string_view client, const service::GrantPtr& grant, Done done);
+           std::string_view client, const service::Actor& actor, Done done);
   // This and the next calls mean the instance at this member, or else the only one in the cluster. But a member that had such an
   // instance itself leaves that of another one alone, unless `is_forced` or the same client has registered it (SV9).
-  void remove(std::string service_id, bool is_forced, std::string_view client, const service::GrantPtr& grant,
+  void remove(std::string service_id, bool is_forced, std::string_view client, const service::Actor& actor,
               Done done);
   // Replaces what an agent's files have defined with `wanted`, in one transaction. `former` says what that is
   // where the source is unknown. A check that stays keeps its health, and so does one that a client has
@@ -94,31 +95,30 @@ class Registry {
   // Moves the instance of a removed member to one of `members` that has received its registration, too (SV9).
   void hand_over(const Place& place, std::set<NodeId> members, Done done);
   // Adds a check to a service, or to this member if the id is empty. The check has the caller's address.
-  void add_check(std::string service_id, NewCheck check, Cost size, const service::GrantPtr& grant,
-                 Done done);
-  void remove_check(const std::string& check_id, std::string_view client, const service::GrantPtr& grant,
+  void add_check(std::string service_id, NewCheck check, Cost size, const service::Actor& actor, Done done);
+  void remove_check(const std::string& check_id, std::string_view client, const service::Actor& actor,
                     Done done);
   // Removes a check of this member itself, and never that of another member.
-  void remove_own_check(const std::string& check_id, const service::GrantPtr& grant, Done done);
+  void remove_own_check(const std::string& check_id, const service::Actor& actor, Done done);
   // A client says how a TTL check goes. That renews the check's session, and writes only what is news.
   void report(const std::string& check_id, Finding finding, std::string_view client,
-              const service::GrantPtr& grant, Done done);
+              const service::Actor& actor, Done done);
   // A member has looked. Gets false if the check was changed or removed meanwhile.
   void note(const Place& place, std::shared_ptr<const Check> check, Finding finding, Done done);
 
   // Adds or updates an external node with what the registration names, and keeps the rest (SV7).
-  void add_external(External external, Cost size, const service::GrantPtr& grant, Done done);
-  void remove_external_service(NodeId node, const std::string& id, const service::GrantPtr& grant, Done done);
-  void remove_external_check(NodeId node, const std::string& id, const service::GrantPtr& grant, Done done);
-  void remove_external_node(NodeId node, const service::GrantPtr& grant, Done done);
+  void add_external(External external, Cost size, const service::Actor& actor, Done done);
+  void remove_external_service(NodeId node, const std::string& id, const service::Actor& actor, Done done);
+  void remove_external_check(NodeId node, const std::string& id, const service::Actor& actor, Done done);
+  void remove_external_node(NodeId node, const service::Actor& actor, Done done);
 
   // These four serve the agent of a host (AG9), and are defined in host_registry.cpp. An empty address
   // matches any agent. `size` is that of the state.
   // Makes the catalog equal to the state, and then lets the host's check pass.
-  void announce_host(HostState state, Cost size, const service::GrantPtr& grant, OnFingerprint done);
+  void announce_host(HostState state, Cost size, const service::Actor& actor, OnFingerprint done);
   void renew_host(const std::string& name, const std::string& address, const service::GrantPtr& grant,
                   OnFingerprint done);
-  void remove_host(const std::string& name, const std::string& address, const service::GrantPtr& grant,
+  void remove_host(const std::string& name, const std::string& address, const service::Actor& actor,
                    Done done);
   // Ends the sessions that have the host's check and no TTL, because the machine has rebooted (AG15).
   void end_sessions_of_host(const std::string& name, const std::string& address,
@@ -128,9 +128,11 @@ class Registry {
 
  private:
   using Places = std::function<std::vector<Place>(const state::Store&)>;
+  // The permission `host` covers the services of its hosts, and is checked before a task begins.
+  enum class Permission : std::uint8_t { services, host };
   // These functions may run on any thread.
   struct Task {
-    service::GrantPtr grant;
+    service::Actor actor;
     // Returns the few places that the change is about.
     Places places;
     // Gets the instances that are at these places.
@@ -139,6 +141,7 @@ class Registry {
     Cost brought = {};
     // If this function returns true, a worker does the work, because even measuring the places would take too long.
     std::function<bool(const state::Store&)> has_many_places = {};
+    Permission permission = Permission::services;
   };
   using OnSession = std::function<void(const tl::expected<SessionId, ErrorAnswer>&)>;
 
@@ -149,7 +152,7 @@ class Registry {
                     Done failed, OnHost use);
   // Sets `fingerprint` to that of the store in which it has found the host equal to the instances.
   void store_host(std::vector<Instance> instances, const std::string& former_address, Cost size,
-                  const std::shared_ptr<std::uint64_t>& fingerprint, Done done);
+                  const service::Actor& actor, const std::shared_ptr<std::uint64_t>& fingerprint, Done done);
   void change_until_equal(const std::shared_ptr<const Task>& task, Done done, std::size_t steps_left);
   void revive_host(const Host& host, Done done);
   void end_bound_sessions(NodeId host, Done done);
@@ -162,7 +165,8 @@ class Registry {
   // Opens the new sessions of the edit from the one at `opened` on, and then runs its transaction.
   void write_edit(const std::shared_ptr<const Edit>& edit, std::size_t opened,
                   service::StoreService::OnOutcome done);
-  void remove_check_at(Places places, const std::string& check_id, const service::GrantPtr& grant, Done done);
+  void remove_check_at(Places places, const std::string& check_id, const service::Actor& actor, Done done);
+  void remove_node(NodeId node, const service::Actor& actor, Permission permission, Done done);
   Places place_of_service(std::string id, std::string_view client, bool is_forced = false) const;
   Places place_of_check(std::string id, std::string_view client) const;
   static Places just(Place place);

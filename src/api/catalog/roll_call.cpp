@@ -58,7 +58,7 @@ void RollCall::remove_dead_hosts(const std::set<NodeId>& critical_hosts, Clock::
   for (const NodeId host : critical_hosts) {
     const Clock::time_point since = critical_since_.try_emplace(host, now).first->second;
     if (now - since >= host_removed_after && removals++ < Chores::of_a_kind_max)
-      registry_.remove_external_node(host, service::own_work, [](const auto&) {});
+      registry_.remove_external_node(host, service::Actor(), [](const auto&) {});
   }
 }
 

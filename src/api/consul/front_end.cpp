@@ -51,9 +51,11 @@ http::Response answer_txn_error(ErrorAnswer error, const service::GrantPtr& gran
   return answer_error(error, grant);
 }
 
-void run_txn(service::StoreService& service, const std::shared_ptr<const Txn>& txn,
-             const service::GrantPtr& grant, const TraceParent& trace, const Reply& done) {
+void run_txn(service::Service& node, const std::shared_ptr<const Txn>& txn, const service::Actor& actor,
+             const TraceParent& trace, const Reply& done) {
   using Freshness = service::StoreService::Freshness;
+  service::StoreService& service = *node.store();
+  const service::GrantPtr& grant = actor.grant;
   if (txn->only_reads()) {
     return service.ask(
         Freshness::latest, grant, &txn->command(),
@@ -63,7 +65,9 @@ void run_txn(service::StoreService& service, const std::shared_ptr<const Txn>& t
           done(answer ? *std::move(answer) : answer_txn_error(answer.error(), grant));
         });
   }
-  auto tell = [&service, txn, grant, done](auto outcome) {
+  auto tell = [&service, txn, grant, done,
+               audit = service::KeyAudit(node, actor, txn->command())](auto outcome) {
+    audit.on_outcome(outcome);
     if (!outcome) return done(answer_error(outcome.error(), grant));
     const Cost cost = txn->size_of_answer(*outcome);
     auto make = [txn, outcome = *std::move(outcome)]() mutable { return txn->answer(std::move(outcome)); };
@@ -190,7 +194,9 @@ void FrontEnd::write(command::Operation operation, const http::Request& request,
                      SessionId session) {
   command::Transaction transaction;
   transaction.operations.push_back(std::move(operation));
-  auto tell = [session, grant = request.grant, done = std::move(done)](const auto& outcome) {
+  auto tell = [session, grant = request.grant, done = std::move(done),
+               audit = service::KeyAudit(service_, actor_of(request), transaction)](const auto& outcome) {
+    audit.on_outcome(outcome);
     if (!outcome) return done(answer_error(outcome.error(), grant));
     const bool is_done = outcome->verdict == Outcome::Verdict::done;
     if (!is_done && outcome->failures.front().why == FailedOperation::Why::session_gone)
@@ -202,11 +208,10 @@ void FrontEnd::write(command::Operation operation, const http::Request& request,
 
 void FrontEnd::answer_txn(const http::Request& request, Reply done) {
   if (request.method != Method::put) return done(not_for("PUT"));
-  auto go_on = [this, grant = request.grant, trace = request.trace,
+  auto go_on = [this, actor = actor_of(request), trace = request.trace,
                 done = std::move(done)](std::variant<Txn, http::Response> read) {
     if (auto* refusal = std::get_if<http::Response>(&read)) return done(std::move(*refusal));
-    run_txn(*service_.store(), std::make_shared<const Txn>(std::move(std::get<Txn>(read))), grant, trace,
-            done);
+    run_txn(service_, std::make_shared<const Txn>(std::move(std::get<Txn>(read))), actor, trace, done);
   };
   read_body(service_.workers(), request, &Txn::read, std::move(go_on));
 }

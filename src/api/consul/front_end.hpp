@@ -52,6 +52,7 @@ class FrontEnd : public http::FrontEnd {
     return names_.route_of(request.method, http::target_of(request));
   }
   access::Right right_for(std::string_view) const override { return access::Right::token; }
+  std::string_view audited_protocol(std::string_view /*path*/) const override { return "Consul"; }
   std::size_t body_bytes_max(std::string_view path) const override {
     return HostCalls::has(path) ? catalog::host_bytes_max : http::limits::body_bytes_max;
   }

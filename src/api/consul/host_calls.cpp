@@ -47,7 +47,7 @@ void HostCalls::answer(const http::Request& request, const http::Target& target,
       done(ended ? json_response(R"({"sessions":0})") : answer_error(ended.error()));
     });
   } else if (request.method == http::Method::remove) {
-    registry_.remove_host(name, address, request.grant, [done = std::move(done)](const auto& removed) {
+    registry_.remove_host(name, address, actor_of(request), [done = std::move(done)](const auto& removed) {
       done(removed ? json_response("true") : answer_error(removed.error()));
     });
   } else if (request.body().empty()) {
@@ -58,14 +58,14 @@ void HostCalls::answer(const http::Request& request, const http::Target& target,
 }
 
 void HostCalls::announce(const std::string& name, const http::Request& request, Reply done) {
-  auto store = [this, name, grant = request.grant, bytes = request.body().size(), done,
+  auto store = [this, name, actor = actor_of(request), bytes = request.body().size(), done,
                 former_address = parameter(http::target_of(request).query, "former"),
                 tell = with_cluster(name, request, done)](auto read) {
     if (auto* refusal = std::get_if<http::Response>(&read)) return done(std::move(*refusal));
     auto& host = std::get<catalog::HostState>(read);
     host.name = name;
     host.former_address = former_address;
-    registry_.announce_host(std::move(host), {.bytes = bytes}, grant, tell);
+    registry_.announce_host(std::move(host), {.bytes = bytes}, actor, tell);
   };
   read_body(service_.workers(), request, read_host, std::move(store));
 }

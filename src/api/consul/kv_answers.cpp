@@ -187,9 +187,15 @@ http::Response answer_error(const ErrorAnswer& error) {
 // Consul's own text begins in the same way, and some clients look for that.
 http::Response answer_error(const ErrorAnswer& error, const service::GrantPtr& grant) {
   if (error.code != ErrorCode::refused || !grant) return answer_error(error);
-  if (error.hint.empty()) return refuse(403, "Permission denied");
-  return refuse(403, "Permission denied: " + error.message + "; it has " +
-                         (grant->rights().empty() ? "no permissions" : grant->rights()));
+  http::Response response = refuse(403, "Permission denied");
+  if (!error.hint.empty()) {
+    response = refuse(403, "Permission denied: " + error.message + "; it has " +
+                               (grant->rights().empty() ? "no permissions" : grant->rights()));
+  }
+  response.denial = error.message;
+  return response;
 }
+
+service::Actor actor_of(const http::Request& request) { return {request.grant, request.client, "Consul"}; }
 
 }  // namespace bellwether::consul

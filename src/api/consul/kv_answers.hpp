@@ -7,9 +7,11 @@
 
 #include "api/consul/kv_query.hpp"
 #include "api/consul/reading.hpp"
+#include "api/http/request.hpp"
 #include "api/http/response.hpp"
 #include "protocol/key_record.hpp"
 #include "protocol/packets.hpp"
+#include "service/token_audit.hpp"
 
 namespace bellwether::consul {
 
@@ -36,5 +38,7 @@ http::Response json_response(std::string body);
 http::Response answer_error(const ErrorAnswer& error);
 // Does the same for an error of the store, which may also say that the grant is not enough.
 http::Response answer_error(const ErrorAnswer& error, const service::GrantPtr& grant);
+
+service::Actor actor_of(const http::Request& request);
 
 }  // namespace bellwether::consul

@@ -11,7 +11,7 @@
 
 namespace bellwether::consul {
 
-std::string name_of_node(NodeId id) { return "node-" + std::to_string(number(id)); }
+std::string name_of_node(NodeId id) { return catalog::name_of_member(id); }
 
 std::string name_of_node(const catalog::Instance& instance) {
   const std::string& name = instance.service.external_node;

@@ -64,8 +64,12 @@ class Answers {
   // records.
   template <typename Show>
   void from_command(const Asker& asker, const command::Command& command, Show show, Cost more = {}) const {
-    auto done = [this, asker, show = std::move(show), more,
-                 needs_room = command::may_grow(command)](auto outcome) mutable {
+    const auto* transaction = std::get_if<command::Transaction>(&command);
+    auto done = [this, asker, show = std::move(show), more, needs_room = command::may_grow(command),
+                 audit = transaction == nullptr ? service::KeyAudit()
+                                                : service::KeyAudit(service_, asker.actor(), *transaction)](
+                    auto outcome) mutable {
+      audit.on_outcome(outcome);
       if (!outcome) {
         alarm_.on_error(outcome.error(), *service_.store());
         return asker.fail(status_of(outcome.error()));

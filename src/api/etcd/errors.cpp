@@ -51,8 +51,11 @@ Status status_of(const ErrorAnswer& error) {
       return errors::too_many_requests;
     case ErrorCode::too_large:
       return errors::too_large;
-    case ErrorCode::refused:
-      return errors::permission_denied;
+    case ErrorCode::refused: {
+      Status status = errors::permission_denied;
+      status.denial = error.message;
+      return status;
+    }
     case ErrorCode::version:
     case ErrorCode::not_built:
       return {errors::not_capable.code, std::string(text_front) + "not capable: " + error.message};

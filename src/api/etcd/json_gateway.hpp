@@ -24,6 +24,7 @@ class JsonGateway : public http::FrontEnd {
   Subscription answer(const http::Request& request, asio::any_io_executor executor, OnResponse done) override;
   std::string route_of(const http::Request& request) const override;
   access::Right right_for(std::string_view path) const override;
+  std::string_view audited_protocol(std::string_view /*path*/) const override { return {}; }
   std::size_t body_bytes_max(std::string_view path) const override;
   void reword(const http::Request& request, http::Refusal& refusal) const override;
 

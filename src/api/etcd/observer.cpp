@@ -96,7 +96,11 @@ void Observer::begin(std::string_view name) {
     is_behind_ = true;
     go_on();
   });
-  if (!watch_) return call_.finish(errors::permission_denied);
+  if (!watch_) {
+    audit_denial(service_.audit_trail(), call_, grant_,
+                 service::refuse(grant_, &candidates_).value_or(ErrorAnswer()).message);
+    return call_.finish(errors::permission_denied);
+  }
   is_behind_ = true;
   go_on();
 }

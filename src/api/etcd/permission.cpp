@@ -74,7 +74,10 @@ Identity Permission::identity_of(grpc::Call& call, const access::Authenticated& 
 Identity Permission::judge(grpc::Call& call, Identity identity, const Need& need) {
   if (!identity || *identity == nullptr) return identity;
   const GrantPtr& grant = *identity;
-  if (service::refuse(grant, need.right)) return tl::unexpected(Status(errors::permission_denied));
+  if (const auto denial = service::refuse(grant, need.right)) {
+    audit_denial(node_.audit_trail(), call, grant, denial->message);
+    return tl::unexpected(Status(errors::permission_denied));
+  }
   if (!keyring_->knows_revoked()) {  // for a moment after its start
     node_.learn_revoked([](const Packet&) {});
     return tl::unexpected(Status(need.not_ready));

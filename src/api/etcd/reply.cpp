@@ -18,6 +18,19 @@ void Reply::fail(grpc::Status status) {
   if (call_ != nullptr) call_->finish(std::move(status));
 }
 
+void Asker::fail(grpc::Status status) const {
+  if (status.code == grpc::Code::permission_denied && reply->is_open())
+    audit_denial(audit_trail, *reply->call(), grant, status.denial);
+  reply->fail(std::move(status));
+}
+
+void audit_denial(service::AuditTrail* trail, const grpc::Call& call, const GrantPtr& grant,
+                  std::string_view why) {
+  const std::string_view path = call.request().path;
+  service::audit_refusal(trail, {grant, call.request().client.address, "etcd"},
+                         path.substr(path.rfind('.') + 1), why);
+}
+
 void Reply::drop() {
   call_ = nullptr;
   if (on_drop) std::exchange(on_drop, nullptr)();

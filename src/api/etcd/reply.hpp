@@ -12,6 +12,7 @@
 #include "base/expected.hpp"
 #include "service/client_addresses.hpp"
 #include "service/rights.hpp"
+#include "service/token_audit.hpp"
 #include "service/work_service.hpp"
 
 namespace google::protobuf {
@@ -30,7 +31,10 @@ using Answer = tl::expected<std::string, grpc::Status>;
 class Reply {
  public:
   explicit Reply(grpc::Call& call)
-      : call_(&call), connection_(&call.request().client), trace_(call.request().trace) {}
+      : address(call.request().client.address),
+        call_(&call),
+        connection_(&call.request().client),
+        trace_(call.request().trace) {}
 
   // Sends the only answer of a unary call.
   void finish(const google::protobuf::MessageLite& message);
@@ -45,6 +49,7 @@ class Reply {
     return {connection_, [this] { return !is_open(); }, trace_};
   }
 
+  const std::string address;
   // See Answers::from_store().
   Stamp stamp;
   // Only MemberList needs the origin, so other calls leave it empty.
@@ -62,10 +67,18 @@ struct Asker {
   std::shared_ptr<Reply> reply;
   GrantPtr grant;
   bool is_by_tls = false;
+  service::AuditTrail* audit_trail = nullptr;
 
+  service::Actor actor() const { return {grant, reply->address, "etcd"}; }
   void finish(const google::protobuf::MessageLite& message) const { reply->finish(message); }
-  void finish(Answer answer) const { reply->finish(std::move(answer)); }
-  void fail(grpc::Status status) const { reply->fail(std::move(status)); }
+  void finish(Answer answer) const {
+    answer ? reply->finish(std::move(answer)) : fail(std::move(answer.error()));
+  }
+  void fail(grpc::Status status) const;
 };
+
+// Writes the audit line of a call that lacks a permission. `why` may be empty.
+void audit_denial(service::AuditTrail* trail, const grpc::Call& call, const GrantPtr& grant,
+                  std::string_view why);
 
 }  // namespace bellwether::etcd

@@ -41,9 +41,10 @@ class Unary : public grpc::Handler {
  public:
   using Serve = void (Calls::*)(const Ptr<Request>&, const Asker&);
 
-  Unary(grpc::Call& call, GrantPtr grant, service::WorkService& workers, Calls& calls, Serve serve)
-      : asker_{std::make_shared<Reply>(call), std::move(grant), call.request().client.is_by_tls},
-        workers_(workers),
+  Unary(grpc::Call& call, GrantPtr grant, service::Service& node, Calls& calls, Serve serve)
+      : asker_{std::make_shared<Reply>(call), std::move(grant), call.request().client.is_by_tls,
+               node.audit_trail()},
+        workers_(node.workers()),
         calls_(calls),
         serve_(serve) {
     if constexpr (std::is_same_v<Request, etcdserverpb::MemberListRequest>) {
@@ -83,9 +84,9 @@ class Unary : public grpc::Handler {
 
 template <typename Calls, typename Request>
 std::unique_ptr<grpc::Handler> make_unary(void (Calls::*serve)(const Ptr<Request>&, const Asker&),
-                                          Calls& calls, service::WorkService& workers, grpc::Call& call,
+                                          Calls& calls, service::Service& node, grpc::Call& call,
                                           GrantPtr grant) {
-  return std::make_unique<Unary<Calls, Request>>(call, std::move(grant), workers, calls, serve);
+  return std::make_unique<Unary<Calls, Request>>(call, std::move(grant), node, calls, serve);
 }
 
 template <typename Calls, typename Request>
@@ -111,8 +112,7 @@ struct Opening {
   template <auto serve>
   static std::unique_ptr<grpc::Handler> unary(Service& service, grpc::Call& call, GrantPtr grant) {
     using Calls = decltype(calls_of(serve));
-    return make_unary(serve, std::get<Calls>(service.calls_), service.node_.workers(), call,
-                      std::move(grant));
+    return make_unary(serve, std::get<Calls>(service.calls_), service.node_, call, std::move(grant));
   }
   static std::unique_ptr<grpc::Handler> watch(Service& service, grpc::Call& call, GrantPtr grant) {
     return std::make_unique<WatchStream>(call, std::move(grant), service.executor_, service.watches_);

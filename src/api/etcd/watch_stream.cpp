@@ -132,7 +132,11 @@ void WatchStream::serve_request(const state::Store& store) {
 
 std::string WatchStream::refuse(const WatchCreateRequest& request, const Watcher& watcher) const {
   const KeyRange& keys = watcher.selection->keys();
-  if (!watcher.alarm) return Status(errors::permission_denied).text;
+  if (!watcher.alarm) {
+    audit_denial(shared_.service.audit_trail(), call_, grant_,
+                 service::refuse(grant_, &keys).value_or(ErrorAnswer()).message);
+    return Status(errors::permission_denied).text;
+  }
   if (!keys.end.empty() && keys.end <= keys.first) return "mvcc: watcher range is empty";
   if (request.watch_id() != 0 && watchers_.contains(request.watch_id()))
     return "mvcc: duplicate watch ID provided on the WatchStream";

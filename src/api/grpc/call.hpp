@@ -53,6 +53,8 @@ struct Status {
   std::string text = {};  // UTF-8, for a person; clients of etcd compare it
   // A refusal whose text is fixed has its details here. They go out as the trailer `bellwether-reason`.
   std::string reason = {};
+  // This text names the missing permission for the audit line. It is not sent.
+  std::string denial = {};
 };
 
 // The other end of a connection, the same for all of its calls.

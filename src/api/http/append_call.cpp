@@ -26,6 +26,7 @@
 #include "records/builder.hpp"
 #include "records/key_hash.hpp"
 #include "service/rights.hpp"
+#include "service/token_audit.hpp"
 #include "service/topic_service.hpp"
 
 namespace bellwether::http {
@@ -181,6 +182,7 @@ std::optional<Refusal> unpack_whole(Request& request) {
 
 asio::awaitable<Response> append_as(AppendCall call, Request request, Exchange& exchange) {
   const std::uint64_t now_ms = now_ms_at(exchange.service());
+  const service::Actor actor{request.grant, request.client, "HTTP"};
   std::optional<ReadAppend> read = read_small_append(request, call, now_ms);
   if (!read) {
     const std::size_t bytes = request.message.size();
@@ -190,11 +192,14 @@ asio::awaitable<Response> append_as(AppendCall call, Request request, Exchange& 
     read = co_await exchange.read_on_worker(std::move(work), bytes);
   }
   if (const auto* refusal = std::get_if<Refusal>(&*read)) co_return response_of(*refusal);
-  Exchange::Question question = [&exchange, &read](service::Service::OnAnswered done) {
+  Exchange::Question question = [&exchange, &read, &actor](service::Service::OnAnswered done) {
     service::LogService* logs = exchange.service().logs();
     if (logs == nullptr) return done(service::not_joined_yet());
-    logs->append(std::move(std::get<AppendRequest>(*read)), exchange.grant(),
-                 service::to_packet(std::move(done)));
+    auto& append = std::get<AppendRequest>(*read);
+    auto respond =
+        service::auditing_creation(exchange.service(), actor, append.to.log,
+                                   service::OnReply<Appended>(service::to_packet(std::move(done))));
+    logs->append(std::move(append), exchange.grant(), std::move(respond));
   };
   const Packet answer = co_await exchange.ask(std::move(question));
   const auto* appended = names_topic(call) ? std::get_if<Appended>(&answer) : nullptr;

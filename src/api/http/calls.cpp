@@ -134,7 +134,7 @@ constexpr CallInput messages_body(std::string_view parameters, std::string_view 
 constexpr CallInput json_body(std::string_view fields) { return {.fields = fields, .body = Body::required}; }
 
 Route worker_route(std::string_view path, std::string_view parameters) {
-  return {path, Method::post, Right::read, call_jobs, {parameters}};
+  return {path, Method::post, Right::token, call_jobs, {parameters}, judges_grant};
 }
 
 // tests/unit/api/http/openapi_test.cpp compares this table with openapi.json.
@@ -152,7 +152,7 @@ const std::vector<Route> all = {
     Route{"/v1/revision", Method::put, Right::operate, raise_revision, {"to"}},
     Route{"/v1/messages",
           Method::get,
-          Right::read,
+          Right::view,
           read_messages,
           {.parameters = "offset,since,limit,follow",
            .advice = "it takes offset, since, limit and follow; /v1/topics/messages/messages takes more"}},
@@ -200,7 +200,7 @@ const std::vector<Route> all = {
           {.advice = "it can only delete all messages of the topic"}},
     Route{"/v1/topics/{topic}/messages",
           Method::get,
-          Right::read,
+          Right::view,
           read_log_messages,
           {"offset,since,group,partition,limit,follow,key,contains,before,value_bytes,topic_id,local,"
            "uncommitted"}},
@@ -210,27 +210,30 @@ const std::vector<Route> all = {
           messages_body("partition")},
     Route{"/v1/groups", Method::get, Right::token, list_readers, {"local"}, judges_grant},
     Route{"/v1/groups/{group}", Method::get, Right::token, show_reader, {"local,jobs,idle"}, judges_grant},
-    Route{"/v1/groups/{group}", Method::put, Right::read, configure_group, json_body(group_fields)},
-    Route{
-        "/v1/groups/{group}",
-        Method::remove,
-        Right::read,
-        remove_reader,
-        {.advice = "it can only delete the whole group; DELETE /v1/groups/GROUP/TOPIC spares other topics"}},
+    Route{"/v1/groups/{group}", Method::put, Right::token, configure_group, json_body(group_fields),
+          judges_grant},
+    Route{"/v1/groups/{group}",
+          Method::remove,
+          Right::token,
+          remove_reader,
+          {.advice = "it can only delete the whole group; DELETE /v1/groups/GROUP/TOPIC spares other topics"},
+          judges_grant},
     Route{"/v1/groups/{group}/{topic}",
           Method::remove,
-          Right::read,
+          Right::token,
           remove_group_offsets,
-          {.advice = "it can only delete the offsets of all partitions"}},
-    Route{"/v1/groups/{group}/{topic}", Method::put, Right::read, move_reader, json_body(offset_fields)},
+          {.advice = "it can only delete the offsets of all partitions"},
+          judges_grant},
+    Route{"/v1/groups/{group}/{topic}", Method::put, Right::token, move_reader, json_body(offset_fields),
+          judges_grant},
     worker_route("/v1/groups/{group}/{topic}/take", "limit,wait"),
     worker_route("/v1/groups/{group}/{topic}/accept", "receipt"),
     worker_route("/v1/groups/{group}/{topic}/release", "receipt,reason,delay,unstarted"),
     worker_route("/v1/groups/{group}/{topic}/reject", "receipt,reason"),
     worker_route("/v1/groups/{group}/{topic}/renew", "receipt"),
     worker_route("/v1/groups/{group}/{topic}/claim", "holder,for"),
-    Route{library_commit_path, Method::put, Right::read, commit_for_library,
-          json_body(library_commit_fields)},
+    Route{library_commit_path, Method::put, Right::token, commit_for_library,
+          json_body(library_commit_fields), judges_grant},
 };
 
 struct HostedCall {

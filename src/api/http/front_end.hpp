@@ -38,6 +38,8 @@ class FrontEnd {
 
   // What a closed node asks for before answer() is called: a token, or nothing. answer() judges the grant of the token.
   virtual access::Right right_for(std::string_view path) const = 0;
+  // Returns the protocol's name for the audit line of a 403, or an empty text if this front end writes that line itself.
+  virtual std::string_view audited_protocol(std::string_view /*path*/) const { return "HTTP"; }
   // A longer body is refused by the head of its request, before any of it is kept.
   virtual std::size_t body_bytes_max(std::string_view) const { return limits::body_bytes_max; }
   // Returns what large bodies wait for, or null if they share the memory of key writes. A front end whose calls can wait

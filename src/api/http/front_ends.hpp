@@ -28,6 +28,9 @@ class FrontEnds : public FrontEnd {
     return (*find(target_of(request).path))->route_of(request);
   }
   access::Right right_for(std::string_view path) const override { return (*find(path))->right_for(path); }
+  std::string_view audited_protocol(std::string_view path) const override {
+    return (*find(path))->audited_protocol(path);
+  }
   std::size_t body_bytes_max(std::string_view path) const override {
     return (*find(path))->body_bytes_max(path);
   }

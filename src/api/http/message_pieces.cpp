@@ -220,7 +220,7 @@ using AskedMessages = std::variant<MessageQuery, Refusal>;
 // The session has only seen that the token may read some log.
 AskedMessages read_query_of(const Request& request, std::string_view topic, bool is_named,
                             std::uint64_t now_ms) {
-  if (const auto why = service::refuse(request.grant, service::OfTopic{access::Right::read, topic}))
+  if (const auto why = service::refuse(request.grant, service::OfTopic{access::Right::view, topic}))
     return Refusal{403, *why};
   const std::string_view query = target_of(request).query;
   return is_named ? read_log_query(request, std::string(topic), query, now_ms)

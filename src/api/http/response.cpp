@@ -166,6 +166,7 @@ Response response_of(const Refusal& refusal) {
   }
   if (!refusal.challenge.empty()) response.headers.push_back({"WWW-Authenticate", refusal.challenge});
   response.client_lacks = refusal.client_lacks;
+  if (refusal.status == 403) response.denial = refusal.why.message;
   return response;
 }
 

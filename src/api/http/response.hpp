@@ -29,6 +29,8 @@ struct Response {
   std::shared_ptr<Pieces> pieces = {};
   // If this is set, the status lists the client among the refused ones.
   std::optional<access::MissingCredential> client_lacks = {};
+  // The audit line of a 403 gives this reason.
+  std::string denial = {};
 };
 
 // How the request wants its answer.

@@ -15,6 +15,7 @@
 #include "api/http/forwarded.hpp"
 #include "api/http/limits.hpp"
 #include "api/http/login_calls.hpp"
+#include "api/http/refusal_audit.hpp"
 #include "api/http/request_span.hpp"
 #include "base/wall_clock.hpp"
 #include "protocol/limits.hpp"
@@ -255,6 +256,9 @@ std::optional<Refusal> Session::refuse_stranger(const Request& request,
     return path == "/v1/status" && !request.has("authorization") && is_of_a_browser(request);
   };
   if (refusal && refusal->status == 401 && is_login_page()) refusal->client_lacks.reset();
+  if (refusal && refusal->status == 403 && !refusal->client_lacks)
+    RefusalAudit(request, permission_.grant(), client(), "HTTP")
+        .write(service_.audit_trail(), refusal->why.message);
   if (refusal && refusal->status != 403 && is_of_front_end) front_end_->reword(request, *refusal);
   if (auto principal = permission_.take_principal(); principal && on_known) on_known(*std::move(principal));
   if (const auto exposed = permission_.take_exposed_token()) exposures_->report(*exposed, client(), service_);
@@ -308,6 +312,9 @@ asio::awaitable<bool> Session::serve(Request request) {
     auto refused = co_await learn_revoked(request);
     if (refused) co_return co_await send(*std::move(refused), manner);
   }
+  const bool is_foreign = own == nullptr && request.grant;
+  const RefusalAudit audit(request, request.grant, client(),
+                           is_foreign ? front_end_->audited_protocol(target_of(request).path) : "HTTP");
   if (own == nullptr) {
     response = co_await ask_front_end(std::move(request));
     if (is_dismissed_) manner.keeps_alive = false;
@@ -320,6 +327,7 @@ asio::awaitable<bool> Session::serve(Request request) {
     if (own->path == "/readyz") note_probe(service_, client(), request);
     response = std::get<Route::AtOnce>(own->handler)(target_of(request), service_);
   }
+  if (response.status == 403) audit.write(service_.audit_trail(), response.denial);
   if (response.pieces) co_return co_await stream(std::move(response), manner);
   co_return co_await send(std::move(response), manner);
 }

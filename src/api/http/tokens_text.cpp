@@ -38,13 +38,16 @@ std::string permissions_json(const service::GrantPtr& grant) {
   const access::Grant allowed = grant ? *grant : access::Grant::read("anybody all").value();
   ordered_json object = {{"name", grant ? ordered_json(grant->name()) : ordered_json()}};
   if (!allowed.email().empty()) object["email"] = allowed.email();
-  for (const Right right : {Right::read, Right::append, Right::manage})
-    object[std::string(to_string(right))] = allowed.topics(right);
+  for (const Right right : {Right::monitor, Right::view, Right::group, Right::append, Right::manage})
+    object[std::string(to_string(right))] = allowed.names(right);
+  object["read"] = allowed.covers(Right::group, {}) ? allowed.names(Right::view) : std::vector<std::string>();
   object["get"] = allowed.readable_keys();
   for (const std::string& prefix : allowed.writable_keys()) object["get"].push_back(prefix);
   object["put"] = allowed.writable_keys();
   if (const auto hosts = access::host_prefixes_of(allowed); !hosts.empty()) object["host"] = hosts;
-  for (const Right right : {Right::services, Right::backup, Right::operate})
+  object["services"] = allowed.covers(Right::services, {});
+  object["service_names"] = allowed.names(Right::services);
+  for (const Right right : {Right::backup, Right::operate})
     object[std::string(to_string(right))] = allowed.has(right);
   // A key prefix need not be UTF-8.
   return object.dump(-1, ' ', false, ordered_json::error_handler_t::replace) + "\n";

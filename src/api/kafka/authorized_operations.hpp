@@ -23,13 +23,16 @@ constexpr std::int32_t describe_configs = 1 << 10;
 constexpr std::int32_t alter_configs = 1 << 11;
 constexpr std::int32_t idempotent_write = 1 << 12;
 
-// A client that may describe a group may also read as a member, and configure and delete the group.
-constexpr std::int32_t on_group = read | remove | describe | describe_configs | alter_configs;
+// The caller must have checked that the token may see the group.
+inline std::int32_t on_group(const service::GrantPtr& grant, std::string_view name) {
+  const bool may_use = !service::refuse(grant, service::OfGroup{name});
+  return describe | describe_configs | (may_use ? read | remove | alter_configs : 0);
+}
 
 // The caller must have checked that the token may see the topic.
 inline std::int32_t on_topic(const service::GrantPtr& grant, std::string_view name) {
   std::int32_t allowed = describe | describe_configs;
-  if (!service::refuse(grant, service::OfTopic{access::Right::read, name})) allowed |= read;
+  if (!service::refuse(grant, service::OfTopic{access::Right::view, name})) allowed |= read;
   if (!service::refuse(grant, service::OfTopic{access::Right::append, name})) allowed |= write | create;
   if (!service::refuse(grant, service::OfTopic{access::Right::manage, name}))
     allowed |= create | remove | alter | alter_configs;

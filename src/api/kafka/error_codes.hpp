@@ -91,4 +91,9 @@ enum class Code : std::int16_t { BELLWETHER_KAFKA_CODES(BELLWETHER_ENUMERATOR) }
 // Returns Kafka's spelling of the name, such as NOT_LEADER_OR_FOLLOWER.
 std::string_view name_of(Code code);
 
+constexpr bool is_authorization_failure(Code code) {
+  return code == Code::topic_authorization_failed || code == Code::group_authorization_failed ||
+         code == Code::cluster_authorization_failed || code == Code::transactional_id_authorization_failed;
+}
+
 }  // namespace bellwether::kafka

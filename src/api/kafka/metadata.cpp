@@ -144,9 +144,11 @@ class Metadata : public std::enable_shared_from_this<Metadata> {
       if (outcomes_.size() > auto_created_topics_max) continue;
       ++awaited_;
       ChangeTopicRequest change{.action = ChangeTopicRequest::Action::ensure, .log = std::string(name)};
-      topics_.change(
-          std::move(change), context_->grant(),
-          [self = shared_from_this(), name](const auto& response) { self->on_created(name, response); });
+      topics_.change(std::move(change), context_->grant(),
+                     service::auditing_creation(context_->service(), context_->actor(), name,
+                                                [self = shared_from_this(), name](const auto& response) {
+                                                  self->on_created(name, response);
+                                                }));
     }
   }
 
@@ -213,7 +215,9 @@ class Metadata : public std::enable_shared_from_this<Metadata> {
               requested.topic_id};
     }
     const std::string name(requested.name.value_or(""));
-    if (!service::may_use_log(context_->grant(), name)) return {Code::topic_authorization_failed, name};
+    if (!service::may_use_log(context_->grant(), name) &&
+        context_->refuses(service::OfTopic{access::Right::monitor, name}))
+      return {Code::topic_authorization_failed, name};
     if (const state::Topic* topic = topics_.logs().find(name); topic != nullptr && is_confirmed_)
       return describe(*topic);
     if (!is_log_name(name)) return {Code::invalid_topic_exception, name};

@@ -228,8 +228,10 @@ class Produce : public std::enable_shared_from_this<Produce> {
   void append(const Target& target) {
     ProducePartition& partition = *target.partition;
     if (const auto refusal =
-            service::refuse(context_->grant(), service::OfTopic{access::Right::append, target.topic}))
+            service::refuse(context_->grant(), service::OfTopic{access::Right::append, target.topic})) {
+      context_->note_denial(refusal->message);
       return partition.refuse(Code::topic_authorization_failed, refusal->message);
+    }
     if (partition.header.is_transactional) {
       if (const auto why = why_id_is_refused(context_->grant(), request_.transactional_id))
         return partition.refuse(Code::transactional_id_authorization_failed, *why);

@@ -53,6 +53,9 @@ void RequestContext::skip_response(Code outcome) { complete({}, outcome); }
 
 void RequestContext::complete(Chunks frame, Code outcome) {
   if (std::exchange(has_responded_, true)) return;
+  if (is_authorization_failure(outcome))
+    service::audit_refusal(service_.audit_trail(), actor(), name(),
+                           denial_.empty() ? name_of(outcome) : denial_);
   // The callback may be the last owner of this context, so it is destroyed last.
   const auto callback = std::exchange(on_interrupt_, nullptr);
   if (const auto connection = connection_.lock()) connection->complete(*this, std::move(frame), outcome);
@@ -81,6 +84,16 @@ void RequestContext::warn(const std::string& what) {
 
 void RequestContext::audit(const std::string& what) const {
   if (!what.empty()) service_.audit(service::audit_line(grant().get(), client_->host, "Kafka", what));
+}
+
+bool RequestContext::refuses(const service::Need& need) const {
+  const auto denial = service::refuse(grant(), need);
+  if (denial) note_denial(denial->message);
+  return denial.has_value();
+}
+
+void RequestContext::note_denial(const std::string& why) const {
+  if (denial_.empty()) denial_ = why;
 }
 
 void RequestContext::note_missing_token(const access::MissingCredential& lacks) {

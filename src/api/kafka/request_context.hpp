@@ -25,6 +25,7 @@
 #include "base/bytes.hpp"
 #include "base/cost.hpp"
 #include "service/service.hpp"
+#include "service/token_audit.hpp"
 #include "transport/standing.hpp"
 
 namespace bellwether::kafka {
@@ -103,7 +104,7 @@ class Connection {
 
 struct Encoded {
   Chunks body;
-  // The metrics count the request under this error code.
+  // The metrics count the request under this error code (Wire::first_error).
   Code first_error = Code::none;
 };
 
@@ -182,6 +183,11 @@ class RequestContext : public std::enable_shared_from_this<RequestContext> {
   void warn(const std::string& what);
   // Logs that this client has done `what` (service/audit.hpp), unless the text is empty.
   void audit(const std::string& what) const;
+  service::Actor actor() const { return {grant(), client_->host, "Kafka"}; }
+  // Returns true if the grant lacks what is needed. Most responses have no space for the reason, so it is kept for the
+  // audit line of the refusal.
+  bool refuses(const service::Need& need) const;
+  void note_denial(const std::string& why) const;
   // Lists the client among those that `status` shows as refused.
   void note_missing_token(const access::MissingCredential& lacks = {});
   // Gives the connection the grant of `standing`, in place of any earlier one. The connection closes when the grant
@@ -205,6 +211,7 @@ class RequestContext : public std::enable_shared_from_this<RequestContext> {
   const Bytes frame_;
   const Header header_;
   std::function<void()> on_interrupt_;
+  mutable std::string denial_;
   bool is_interrupted_ = false;
   bool has_responded_ = false;
 };

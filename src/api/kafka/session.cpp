@@ -478,7 +478,7 @@ void Session::complete(const RequestContext& context, Chunks frame, Code outcome
   if (!is_open_) return;
   shared_->service.on_kafka_call(context.name(), name_of(outcome));
   // Most responses have no room for a reason.
-  if (client_->grant && name_of(outcome).ends_with("_AUTHORIZATION_FAILED"))
+  if (client_->grant && is_authorization_failure(outcome))
     warn({}, "gets " + std::string(name_of(outcome)) + " for " + std::string(context.name()) +
                  ": the token of " + client_->grant->name() + " allows only \"" +
                  client_->grant->rights().substr(0, access::grant_bytes_max) + '"');

@@ -50,7 +50,7 @@ using InitProducerIdResponse = ProducerResponse<0>;
 // Without transactions the producer id is random, so any node can issue one and nothing is stored (KA6). As in
 // Kafka, a producer that sends its former id and epoch gets a new id.
 InitProducerIdResponse new_idempotent_producer(const RequestContext& context) {
-  if (service::refuse(context.grant(), access::Right::append)) return {Code::cluster_authorization_failed};
+  if (context.refuses(access::Right::append)) return {Code::cluster_authorization_failed};
   return {.producer = {random_number() >> 1, 0}};
 }
 
@@ -142,11 +142,12 @@ void add_partitions_to_txn(const ContextPtr& context, AddPartitionsToTxnRequest 
 
 struct AddOffsetsToTxnRequest {
   TransactionalProducer producer;
+  // All groups are in one log, so only the permission check needs the group in advance.
+  std::string_view group_id;
 
   void fields(Wire& io) {
     producer.inline_fields(io);
-    // All groups are in one log, so the transaction need not know the group in advance.
-    io.constant(std::string_view());  // group_id
+    io.field(group_id);
   }
 };
 using AddOffsetsToTxnResponse = ProducerResponse<Api::never>;
@@ -155,7 +156,7 @@ void add_offsets_to_txn(const std::shared_ptr<AwaitedOffsets>& awaited, const Co
                         AddOffsetsToTxnRequest request) {
   if (why_id_is_refused(context->grant(), request.producer.transactional_id))
     return context->respond(AddOffsetsToTxnResponse{Code::transactional_id_authorization_failed});
-  if (service::refuse(context->grant(), access::Right::read))
+  if (context->refuses(service::OfGroup{request.group_id}))
     return context->respond(AddOffsetsToTxnResponse{Code::group_authorization_failed});
   const txn::Request add = request.producer.request_to(TxnAction::add, *context);
   context->service().logs()->transact(

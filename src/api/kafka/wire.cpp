@@ -127,7 +127,9 @@ void Wire::field(Code& value) {
   auto code = static_cast<std::int16_t>(value);
   number(code);
   value = static_cast<Code>(code);
-  if (first_error_ == Code::none) first_error_ = value;
+  if (first_error_ == Code::none ||
+      (is_authorization_failure(value) && !is_authorization_failure(first_error_)))
+    first_error_ = value;
 }
 
 void Wire::field(Uuid& value) {

@@ -117,7 +117,8 @@ class Wire {
   std::string_view error() const { return error_; }
   Bytes rest() const { return input_.slice(at_, left()); }
   Chunks take_output();
-  // Returns the first Code other than `none` that was read or written.
+  // Returns the first Code other than `none` that was read or written. An authorization failure takes precedence,
+  // because it has to be audited.
   Code first_error() const { return first_error_; }
 
  private:

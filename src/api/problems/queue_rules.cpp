@@ -43,7 +43,7 @@ void check_dead_letters(const state::ConsumerGroup& group, const TopicFacts& fac
   const auto rules = facts.dead_letter_topics.find(name);
   if (rules == facts.dead_letter_topics.end())
     return add("does not allow dead letters", "Allow them:", enable);
-  if (rules->second.needs_keys && !settings.copies_records) {
+  if (rules->second.needs_keys && !settings.copies_records && settings.copied_topic.empty()) {
     add("is compacted, and the letters have no keys",
         "Choose a topic without compaction, or copy each job's key and value into its letter:",
         command_on("group", group.name(), "--config " + std::string(dead_letter_copy_config) + "=true"));

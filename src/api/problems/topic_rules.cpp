@@ -376,8 +376,9 @@ void TopicRules::check_waiting(const state::ConsumerGroup& group, Report& report
     return find(id) == nullptr ? std::nullopt : std::optional<std::string_view>(topic_of(*find(id)));
   };
   const bool is_hidden = service::refuse(grant, access::Right::operate) &&
-                         (service::refuse(grant, access::Right::read) ||
-                          service::refuse_partitions(grant, service::partitions_read_by(&group), name_topic));
+                         (service::refuse(grant, access::Right::monitor) ||
+                          service::refuse_partitions(grant, access::Right::monitor,
+                                                     service::partitions_read_by(&group), name_topic));
   report.add({.kind = Kind::waiting_consumers,
               .summary = "these consumers wait to join the group " + group.name() +
                          ", because its members use the other group.protocol: " + clients,

@@ -21,8 +21,12 @@ http::Response response_for(Checked<std::string> result, bool is_of_v1) {
     return {200, std::string(is_of_v1 ? "application/json" : registry_type), *std::move(result), {}};
   const Rejection& rejection = result.error();
   const int status = status_of(rejection.code);
-  if (!is_of_v1)
-    return {status, std::string(registry_type), json_of_rejection(rejection), {}, rejection.cause};
+  if (!is_of_v1) {
+    http::Response response{
+        status, std::string(registry_type), json_of_rejection(rejection), {}, rejection.cause};
+    if (status == 403) response.denial = rejection.message;
+    return response;
+  }
   return http::response_of(
       http::refuse(status, rejection.cause.value_or(ErrorCode::bad_packet), rejection.message));
 }

@@ -32,6 +32,7 @@ class FrontEnd : public http::FrontEnd {
   Subscription answer(const http::Request& request, asio::any_io_executor executor, OnResponse done) override;
   std::string route_of(const http::Request& request) const override;
   access::Right right_for(std::string_view /*path*/) const override { return access::Right::token; }
+  std::string_view audited_protocol(std::string_view /*path*/) const override { return "registry"; }
   transport::Admission* admission_for(std::string_view /*path*/) override { return &admission_; }
   std::chrono::milliseconds membership_timeout(std::string_view /*path*/) const override {
     return membership_within;

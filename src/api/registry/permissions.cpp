@@ -19,7 +19,7 @@ std::optional<ErrorAnswer> refuse_action(const service::GrantPtr& grant, Action 
     // Messages get copied between topics, so a consumer of one topic may need any schema.
     case Action::read:
       if (grant->has(Right::append) || grant->has(Right::manage)) return std::nullopt;
-      return service::refuse(grant, Right::read);
+      return service::refuse(grant, Right::view);
     case Action::add_version:
       return refuse_right(Right::manage) ? refuse_right(Right::append) : std::nullopt;
     // The empty name stands for all topics.

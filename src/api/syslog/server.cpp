@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "api/syslog/udp_socket.hpp"
+#include "service/token_audit.hpp"
 
 namespace bellwether::syslog {
 namespace {
@@ -41,6 +42,12 @@ void Server::on_refused(const asio::ip::address& sender, ErrorCode reason, const
   service_.on_refused(service::Service::Speaker::syslog, reason);
   sessions_->refusals.say(sender.to_string(), "the connection is closed, and its records are lost: " + why,
                           transport::Clock::now(), reason);
+}
+
+void Server::on_denied(const asio::ip::address& sender, const access::Grant& grant) {
+  service::audit_refusal(service_.audit_trail(),
+                         {std::make_shared<const access::Grant>(grant), sender.to_string(), "syslog"},
+                         "an append", "the token of " + grant.name() + " lacks the permission append");
 }
 
 // ---- the stop

@@ -38,6 +38,7 @@ class Server : public transport::SyslogReceiver {
   std::error_code open_udp(const asio::ip::udp::endpoint& endpoint, asio::ip::udp::socket* dns);
 
   void on_refused(const asio::ip::address& sender, ErrorCode reason, const std::string& why) override;
+  void on_denied(const asio::ip::address& sender, const access::Grant& grant) override;
   bool has_input() override;
   asio::awaitable<void> drain() override;
   void stop() override;

@@ -13,6 +13,7 @@
 #include "api/syslog/limits.hpp"
 #include "base/step_name.hpp"
 #include "base/wall_clock.hpp"
+#include "service/token_audit.hpp"
 #include "service/topic_service.hpp"
 #include "transport/refusal.hpp"
 #include "transport/reset_on_close.hpp"
@@ -207,6 +208,9 @@ asio::awaitable<void> Session::store(Records records) {
     const auto* error = std::get_if<ErrorAnswer>(&answer);
     if (error == nullptr || !is_open_) break;
     in_hand_.last_error = error->message;
+    if (service::is_missing_permission(*error))
+      service::audit_refusal(service_.audit_trail(), {grant_, sender_, "syslog"}, "an append",
+                             error->message);
     const bool is_lost = is_final(error->code);
     refuse(error->code,
            error->message + (is_lost ? "; the received records are lost, and the connection is closed"
@@ -229,7 +233,11 @@ asio::awaitable<Packet> Session::append(AppendRequest request) {
     *answered = answer;
     self->wakeup_.notify();
   };
-  service_.logs()->append(std::move(request), grant_, service::to_packet(std::move(done)));
+  const service::Actor actor{grant_, sender_, "syslog"};
+  service_.logs()->append(
+      std::move(request), grant_,
+      service::auditing_creation(service_, actor, log_,
+                                 service::OnReply<Appended>(service::to_packet(std::move(done)))));
   while (!*answered && is_open_) co_await wakeup_.wait();
   if (!*answered) co_return Packet(ErrorAnswer{});  // nobody hears it any more
   co_return std::move(**answered);

@@ -9,6 +9,7 @@
 #include "access/grant.hpp"
 #include "api/syslog/udp_socket.hpp"
 #include "base/step_name.hpp"
+#include "service/token_audit.hpp"
 #include "service/topic_service.hpp"
 
 namespace bellwether::syslog {
@@ -159,7 +160,11 @@ void UdpReceiver::send() {
   if (!in_flight_) return;
   if (service_.logs() == nullptr) return on_response(service::not_joined_yet());
   auto done = [self = shared_from_this()](const Packet& response) { self->on_response(response); };
-  service_.logs()->append(*in_flight_, grant_, udp_step.bind(service::to_packet(std::move(done))));
+  // A batch has the datagrams of many senders.
+  const service::Actor actor{grant_, "any address", "syslog"};
+  service::OnReply<Appended> respond = udp_step.bind(service::to_packet(std::move(done)));
+  service_.logs()->append(*in_flight_, grant_,
+                          service::auditing_creation(service_, actor, topic_, std::move(respond)));
 }
 
 // A failed attempt is not counted, so that the metric says how many datagrams were dropped.

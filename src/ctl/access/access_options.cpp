@@ -57,10 +57,11 @@ settings::Command define_token(Options& options) {
           .what = "create a token, offline: token NAME PERMISSION... > FILE",
           .flags = {{.names = "NAME", .help = "the client's name", .reader = add_word, .is_required = true},
                     {.names = "PERMISSIONS",
-                     .help = "read[=PREFIX], append[=PREFIX], manage[=PREFIX] (topics; "
-                             "read-topic=NAME and so on for exactly one), "
+                     .help = "monitor[=NAME], view[=NAME] (topics), group[=NAME], services[=NAME] (a NAME "
+                             "that ends in . - or _ is a prefix), append[=PREFIX], manage[=PREFIX] (topics; "
+                             "append-topic=NAME and so on for exactly one), "
                              "get[=PREFIX], put[=PREFIX] (keys), host[=PREFIX] (an agent's hosts), "
-                             "services, backup, operate or all; with none, only status and metrics. End with "
+                             "backup, operate or all; with none, only status and metrics. End with "
                              "until=2027-06-30 to set its last day (UTC)",
                      .reader = add_word,
                      .may_repeat = true},

@@ -64,7 +64,7 @@ std::string show_problems(const Json& list, const Options& options) {
   if (list.at("more") != 0) text += "and " + list.at("more").dump() + " more of these kinds\n";
   if (const int hidden = list.value("hidden", 0); hidden > 0)
     text += std::to_string(hidden) + (hidden == 1 ? " problem is" : " problems are") +
-            " hidden, because this token lacks the permission read for some topics\n";
+            " hidden, because this token lacks the permission monitor for some topics\n";
   if (list.contains("note")) text += "note: " + printable(list.value("note", "")) + "\n";
   return text + show_silences(list.value("silences", Json::array()));
 }

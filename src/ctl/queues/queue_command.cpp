@@ -9,6 +9,7 @@
 #include "ctl/cluster/member_status.hpp"
 #include "ctl/cluster/problems_view.hpp"
 #include "ctl/commands.hpp"
+#include "ctl/queues/letter_copies.hpp"
 #include "ctl/topics/job_retention.hpp"
 #include "ctl/topics/queue_view.hpp"
 #include "ctl/topics/topic_commands.hpp"
@@ -90,7 +91,8 @@ class QueueSetup {
         return edits.contains(name) && configs_.contains(name);
       };
       if (sets(window_mode_config)) needed_level_ = std::max(needed_level_, state::sparse_windows_level);
-      if (sets(failed_records_config)) needed_level_ = state::kept_jobs_level;
+      if (sets(failed_records_config) || sets(dead_letter_source_config))
+        needed_level_ = state::kept_jobs_level;
     });
   }
 
@@ -98,7 +100,8 @@ class QueueSetup {
   // configs, and leave the others to this command.
   bool is_finished() const {
     Json others = configs_;
-    for (const std::string_view name : {dead_letter_topic_config, dead_letter_copy_config})
+    for (const std::string_view name :
+         {dead_letter_topic_config, dead_letter_copy_config, dead_letter_source_config})
       others.erase(name);
     if (configs_.contains(failed_records_config)) {
       for (const std::string_view name : {failed_records_config, retry_backoff_config, window_mode_config})
@@ -108,9 +111,14 @@ class QueueSetup {
   }
 
   Json configs_for_failures() const {
-    return {{dead_letter_topic_config, name_ + ".dead"},
-            {dead_letter_copy_config, "true"},
-            {retry_backoff_config, "5000"}};
+    std::string topic = name_;
+    if (serves_other_topics())
+      topic = group_.at("topics").size() == 1 ? group_.at("topics").front().value("topic", "") : "";
+    Json chosen = configs_;
+    for (const auto& [name, value] : options_.log.configs) chosen[name] = value;
+    Json edits = edit_for_copies(chosen, token_, topic);
+    edits.update({{dead_letter_topic_config, name_ + ".dead"}, {retry_backoff_config, "5000"}});
+    return edits;
   }
 
   Json usual_configs() const {
@@ -147,6 +155,9 @@ class QueueSetup {
   // Configs may exist before their group, and only a change without edits returns them then.
   Result<void> add_configs() {
     if (auto read = put_configs(Json::object()); !read) return read;
+    const auto token = ask_for_json(options_, {.target = "/v1/token"});
+    if (!token) return tl::unexpected(token.error());
+    token_ = *token;
     Json edits = usual_configs();
     for (const auto& known : configs_.items()) edits.erase(known.key());
     for (const auto& [name, value] : options_.log.configs) {
@@ -261,6 +272,8 @@ class QueueSetup {
   // The group is null if it did not exist.
   Json group_;
   Json configs_ = Json::object();
+  // This is the response of GET /v1/token.
+  Json token_ = Json::object();
   std::string changes_;
   // This dead-letter topic has been seen to already.
   std::string letters_;

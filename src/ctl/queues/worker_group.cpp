@@ -7,6 +7,7 @@
 #include "base/printable.hpp"
 #include "client/offset_commits.hpp"
 #include "ctl/commands.hpp"
+#include "ctl/queues/letter_copies.hpp"
 #include "ctl/topics/queue_view.hpp"
 #include "protocol/group_configs.hpp"
 #include "protocol/topic_name.hpp"
@@ -54,10 +55,14 @@ class WorkerGroup {
       // `queue` leaves a group of other topics alone once its user has chosen a back-off.
       const bool needs_names = group_ != topic_ && failed_records.empty() &&
                                !config_in(configs.body, retry_backoff_config).empty();
-      const std::string names = " --config " + std::string(dead_letter_copy_config) + "=true --config " +
-                                std::string(dead_letter_topic_config) + "=" + letters_name();
-      complain("it has no dead-letter topic",
-               "queue " + settings::shell_word(group_) + (needs_names ? names : ""));
+      std::string names;
+      if (needs_names) {
+        const Reply token = co_await ask("GET", "/v1/token", "");
+        const Json copies = edit_for_copies(Json::object(), token.body, topic_);
+        names = " --config " + copies.begin().key() + "=" + copies.front().get<std::string>() + " --config " +
+                std::string(dead_letter_topic_config) + "=" + letters_name();
+      }
+      complain("it has no dead-letter topic", "queue " + settings::shell_word(group_) + names);
       co_return;
     }
     const Reply found = co_await ask("GET", "/v1/topics/" + letters, "");
@@ -113,10 +118,10 @@ class WorkerGroup {
         topic = co_await ask("PUT", "/v1/topics/" + name, settings.dump());
     }
     if (topic.status != 200 || !takes_letters(topic)) co_return;
+    const Reply token = co_await ask("GET", "/v1/token", "");
     Json change;
+    change["configs"] = edit_for_copies(configs.value("configs", Json::object()), token.body, topic_);
     change["configs"][dead_letter_topic_config] = name;
-    if (config_in(configs, dead_letter_copy_config).empty())
-      change["configs"][dead_letter_copy_config] = "true";
     co_await ask("PUT", path_, change.dump());
   }
 

@@ -150,7 +150,7 @@ std::string share_group_tables(const Json& group) {
 
 std::string unfinished_jobs_table(const Json& group) {
   if (group.value("unfinished", Json()).is_null())
-    return "\nonly the leader lists jobs, and only for a token that may read all topics of the group\n";
+    return "\nonly the leader lists jobs, and only for a token that may monitor all topics of the group\n";
   std::vector<TableRow> rows = {{"topic", "partition", "offset", "state", "attempt", "age"}};
   for (const Json& job : group.at("unfinished")) {
     rows.push_back({cell(job, "topic"), cell(job, "partition"), cell(job, "offset"), cell(job, "state"),

@@ -6,6 +6,7 @@
 #include "base/printable.hpp"
 #include "node/joining/other_clusters.hpp"
 #include "node/report/log.hpp"
+#include "node/report/packet_audit.hpp"
 #include "node/report/refusals.hpp"
 #include "service/rights.hpp"
 
@@ -45,8 +46,10 @@ void Reception::hand_over_to(transport::PacketHandler& member) {
 
 void Reception::on_packet(const ConnectionPtr& connection, std::uint64_t slot, Packet&& packet) {
   const transport::Standing& standing = connection->standing();
-  if (auto why = service::refuse_packet(standing, packet))
+  if (auto why = service::refuse_packet(standing, packet)) {
+    service::audit_refusal(&audit_trail_, actor_of(connection), "a request", why->message);
     return connection->answer(slot, Packet(*std::move(why)));
+  }
   if (may_be_revoked(standing) && !service::is_for_every_token(packet)) {
     Packet why =
         refusal(ErrorCode::no_leader,

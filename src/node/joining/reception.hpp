@@ -11,6 +11,7 @@
 
 #include "access/keyring.hpp"
 #include "node/report/metrics.hpp"
+#include "service/audit_trail.hpp"
 #include "transport/connection.hpp"
 
 namespace bellwether::node {
@@ -19,7 +20,8 @@ class Reception : public transport::PacketHandler {
  public:
   using ConnectionPtr = std::shared_ptr<transport::Connection>;
 
-  explicit Reception(Metrics& metrics) : metrics_(metrics) {}
+  Reception(Metrics& metrics, service::AuditTrail& audit_trail)
+      : metrics_(metrics), audit_trail_(audit_trail) {}
 
   void close_to_strangers(std::shared_ptr<const access::Keyring> keyring) { keyring_ = std::move(keyring); }
 
@@ -56,6 +58,7 @@ class Reception : public transport::PacketHandler {
   ErrorAnswer refusal_of(const Packet& packet) const;
 
   Metrics& metrics_;
+  service::AuditTrail& audit_trail_;
   std::shared_ptr<const access::Keyring> keyring_;  // null: nobody needs a token
   std::string own_token_;
   std::string own_address_;

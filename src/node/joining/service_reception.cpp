@@ -10,6 +10,7 @@ namespace bellwether::node {
 
 void ServiceReception::hand_over_to(service::Service& member) {
   member_ = &member;
+  member.set_audit_trail(audit_trail());
   member.offer_group_members(group_members());
   member.offer_job_queues(job_queues());
   for (const auto& waiting : std::exchange(waiting_, {})) {

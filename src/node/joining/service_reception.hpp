@@ -20,11 +20,14 @@ namespace bellwether::node {
 
 class ServiceReception : public service::Service {
  public:
-  ServiceReception(Metrics& metrics, std::vector<std::string> own_names, const Options& options)
+  ServiceReception(Metrics& metrics, service::AuditTrail& audit_trail, std::vector<std::string> own_names,
+                   const Options& options)
       : metrics_(metrics),
         own_names_(std::move(own_names)),
         datacenter_(options.datacenter),
-        addresses_(options) {}
+        addresses_(options) {
+    set_audit_trail(&audit_trail);
+  }
 
   void hand_over_to(service::Service& member);
 

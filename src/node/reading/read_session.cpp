@@ -84,7 +84,7 @@ void ReadSession::fetch_committed_offsets() {
   });
   const auto freshness =
       request_.local ? service::StoreService::Freshness::present : service::StoreService::Freshness::latest;
-  service_.store()->ask(freshness, grant_, service::OfTopic{access::Right::read, request_.log},
+  service_.store()->ask(freshness, grant_, service::OfTopic{access::Right::view, request_.log},
                         service::StoreService::glance, std::move(look), std::move(done));
 }
 

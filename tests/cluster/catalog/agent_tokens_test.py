@@ -56,6 +56,18 @@ class AgentTokens(SharedAgentTest):
         file.unlink()
         until(lambda: file.name in call(agent, "PUT", "/v1/kv/apps/a", b"1").text(), "a refusal names the file")
 
+    def test_a_team_changes_only_its_own_services_and_a_host_that_has_no_others(self) -> None:
+        agent = add_agent(self.cluster, self.access, "services=shop-")
+        register(agent, "shop-web")
+        for enable in ("true", "false"):
+            put(agent, f"/v1/agent/maintenance?enable={enable}")
+        register(agent, "mail", self.access.token("mail", "services=mail"), Check={"CheckID": "sends", "TTL": "1h"})
+        for path, body in (("service/register", {"Name": "mail"}), ("service/deregister/mail", None),
+                           ("check/fail/sends", None), ("maintenance?enable=true", None),
+                           ("check/register", {"Name": "disk", "TTL": "1h"})):
+            self.assert_refused(403, "lacks services=mail", call(agent, "PUT", f"/v1/agent/{path}", body))
+        until(lambda: services_in_catalog(self.member, agent) == ["mail", "shop-web"], "both are announced")
+
     def test_a_wrong_token_does_not_fall_back_to_the_default(self) -> None:
         agent = add_agent(self.cluster, self.access, "put", "services")
         for wrong in ("wrong", "two words", Access(self.addCleanup).token("foreign", "all")):

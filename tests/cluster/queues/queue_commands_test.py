@@ -249,7 +249,7 @@ class SecuredWork(WorkTest):
         refused = subprocess.run([self.cluster.program("bellwetherctl"), "redrive", self.name, "--clusterip",
                                   leader.address, "--token", access.token_file("writer", f"append={self.name}")],
                                  capture_output=True, env={}, check=False)
-        self.assertIn(b"lacks the permission read", refused.stderr)
+        self.assertIn(f"lacks group={self.name}".encode(), refused.stderr)
         self.start_worker(follower, 'echo "$(cat)" >>out', "--token", access.token_file("mailer", f"read={self.name}"))
         self.assertEqual(["job"], self.lines(1))
         self.wait_for_jobs(waiting=0, running=0)

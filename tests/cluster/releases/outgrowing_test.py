@@ -230,7 +230,7 @@ class OutgrowingToKafka(PageTest):
             "headers": [{"name": "trace", "base64": encoded(ALL_BYTES)}, {"name": "trace", "value": "again"}]})
 
     def prepare_reader(self) -> None:
-        token = self.access.token_file("mirror", "read")
+        token = self.access.token_file("mirror", "view")
         self.open_shell(OLD=",".join(node.address for node in self.cluster.nodes),
                         NEW=f"127.0.0.1:{self.enterContext(apache_kafka.broker())}",
                         MIRROR=f"127.0.0.1:{processes.free_port()}", TOPICS=" ".join((*self.TOPICS, "refused")),

@@ -2,19 +2,25 @@
 import contextlib
 import http.client
 import json
+import os
+import posixpath
 import re
 import ssl
 from typing import Any
+from unittest import mock
 
 import small_grpc
 import small_kafka_admin as admin
 import small_kafka_groups as groups
 from case import SharedClusterTest
 from closed import Access
+from full_store import b64
+from harness import packets
 from harness.cluster import Node
 from harness.curl import curl
 from harness.waiting import until
-from small_kafka import METADATA, Connection
+from rights_cases import PUT
+from small_kafka import FETCH, METADATA, Connection
 from small_kafka_transactions import Transactor
 
 
@@ -34,11 +40,12 @@ class SecuredCluster(SharedClusterTest):
     def call(self, token: str, method: str, path: str, body: Any = None, status: int = 200) -> Any:
         address = self.followers[0].address
         with contextlib.closing(http.client.HTTPSConnection(address, timeout=60, context=self.tls)) as connection:
-            connection.request(method, f"/v1/{path}", body and json.dumps(body), {"Authorization": f"Bearer {token}"})
+            target = posixpath.normpath(f"/v1/{path}")
+            connection.request(method, target, body and json.dumps(body), {"Authorization": f"Bearer {token}"})
             response = connection.getresponse()
             text = response.read()
         self.assertEqual(status, response.status, text)
-        return json.loads(text)
+        return json.loads(text) if text.startswith((b"{", b"[")) else text.decode()
 
 
 class Audit(SecuredCluster):
@@ -48,8 +55,9 @@ class Audit(SecuredCluster):
 
     def test_a_team_manages_its_topics_by_http_and_each_change_is_logged_once(self) -> None:
         team = self.access.token("team", "manage=web", "append=web", "read-topic=web", "put=web/")
-        self.assertEqual({"name": "team", "read": ["web"], "append": ["web*"], "manage": ["web*"], "get": ["web/"],
-                          "put": ["web/"], "services": False, "backup": False, "operate": False},
+        self.assertEqual({"name": "team", "monitor": ["web"], "view": ["web"], "group": ["*"], "read": ["web"],
+                          "append": ["web*"], "manage": ["web*"], "get": ["web/"], "put": ["web/"], "services": False,
+                          "service_names": [], "backup": False, "operate": False},
                          self.call(team, "GET", "token"))
         self.call(team, "POST", "topics/web/messages", "a")
         self.call(team, "GET", "topics/web-payroll/messages", status=403)
@@ -62,7 +70,9 @@ class Audit(SecuredCluster):
         self.call(team, "DELETE", "groups/a%0Ab")
         self.call(team, "DELETE", "groups/a%0Ab", status=404)
         self.call(team, "DELETE", "topics/web")
-        self.assert_logged(self.followers[0], "team", "HTTP",
+        self.assert_logged(self.followers[0], "team", "HTTP", "created the topic web automatically",
+                           "was refused GET /v1/topics/web-payroll/messages: the token of team lacks view=web-payroll",
+                           "was refused DELETE /v1/topics/other: the token of team lacks manage=other",
                            "changed the topic web: retention.ms=3600000 retention.bytes=1000",
                            r"set offsets of the group a\nb: web/0 from 1 to 0",
                            r"set offsets of the group a\nb: web/0 from 0 to 1",
@@ -86,6 +96,65 @@ class Audit(SecuredCluster):
                            "set offsets of the group g: jobs/0 to 1", "set offsets of the group g: jobs/0 from 3 to 0",
                            "deleted offsets of the group g: jobs/0", "deleted the group g",
                            "trimmed the topic jobs: partition 0 before 1", "deleted the topic jobs")
+
+    def etcd(self, token: str, path: str, status: int = 200, **fields: Any) -> Any:
+        return self.call(token, "POST", f"../v3/{path}", fields, status)
+
+    def test_changes_of_keys_are_logged_without_values_and_locks_are_not(self) -> None:
+        token, node = self.access.token("keys", "put=k/"), self.followers[0]
+        session = self.call(token, "PUT", "session/create")["ID"]
+        for target in (f"k/lock?acquire={session}", f"k/lock?release={session}", "k/a", "k/a?cas=1"):
+            self.call(token, "PUT", f"kv/{target}", "confidential")
+        self.call(token, "PUT", f"session/renew/{session}")
+        self.call(token, "PUT", "txn", [{"KV": {"Verb": verb, "Key": "k/b"}} for verb in ("set", "delete-tree")])
+        self.call(token, "PUT", "kv/other?flags=7", "confidential", 403)
+        self.assert_logged(node, "keys", "Consul", "put the key k/a", "put the key k/b, deleted the keys under k/b",
+                           "was refused PUT /v1/kv/other: the token of keys lacks put=other")
+        lease = self.etcd(token, "lease/grant", TTL=600)["ID"]
+        self.etcd(token, "lock/unlock", key=self.etcd(token, "lock/lock", name=b64(b"k/l"), lease=lease)["key"])
+        self.etcd(token, "kv/txn", compare=[{"key": b64(b"k/a"), "target": "VERSION", "version": 0}],
+                  success=[{"request_put": {"key": b64(b"k/then")}}], failure=[{"request_put": {"key": b64(b"k/\n")}}])
+        self.etcd(token, "lock/unlock", key=b64(b"k/a"))
+        self.etcd(token, "kv/compaction", 403, revision=1)
+        self.etcd(token, "kv/range", 403, key=b64(b"other"))
+        self.assert_logged(node, "keys", "etcd", r"put the key k/\n", "deleted the key k/a",
+                           "was refused KV/Compact: the token of keys lacks the permission operate",
+                           "was refused KV/Range: the token of keys lacks get=other")
+        with mock.patch.dict(os.environ, {packets.TOKEN_VARIABLE: self.access.token("keys", "put=app/")}):
+            self.leader.ask({"type": "run", "caller": 1, "sequence": 1, "count": 1}, PUT)
+            self.leader.ask({"type": "snapshot"})
+        self.assert_logged(self.leader, "keys", "native", "put the key app/run",
+                           "was refused a request: the token of keys lacks the permission operate")
+        self.assertNotIn("confidential", node.said())
+
+    def test_changes_of_services_are_logged_and_reports_are_not(self) -> None:
+        token, node = self.access.token("shop", "services=shop-"), self.followers[0]
+        for port in (80, 80, 81):
+            self.call(token, "PUT", "agent/service/register",
+                      {"Name": "shop-web", "Port": port, "Check": {"CheckID": "alive", "TTL": "1h"}})
+            self.call(token, "PUT", "agent/check/pass/alive")
+        self.call(token, "PUT", "agent/service/deregister/shop-web")
+        self.call(token, "PUT", "agent/service/register", {"Name": "mail"}, 403)
+        self.assert_logged(node, "shop", "Consul", *(f"{verb} the service shop-web at node-{node.id}"
+                                                     for verb in ("registered", "changed", "deregistered")),
+                           "was refused PUT /v1/agent/service/register: the token of shop lacks services=mail")
+
+    def test_automatic_creation_and_kafkas_refusals_are_logged_once(self) -> None:
+        token = self.access.token("auto", "append=auto", "view=auto-kafka")
+        kafka = self.enterContext(admin.logged_in(self.leader.port, self.tls, token))
+        for _ in range(2):
+            kafka.ask(METADATA, 12, topics=[{"name": "auto-kafka"}], may_make=True)
+        groups.commit(kafka, "billing", "auto-kafka", 0)
+        kafka.ask(FETCH, 11, topics=[{"name": name, "parts": [{"index": 9}]} for name in ("auto-kafka", "messages")])
+        self.assert_logged(self.leader, "auto", "Kafka", "created the topic auto-kafka automatically",
+                           "was refused OffsetCommit: the token of auto lacks group=billing",
+                           "was refused Fetch: the token of auto lacks view=messages")
+        with mock.patch.dict(os.environ, {packets.TOKEN_VARIABLE: token}):
+            connection = self.enterContext(packets.Connection(self.leader.address))
+        for _ in range(20):
+            connection.send({"type": "append-to", "log": "auto-native", "message": "a"})
+        self.assertEqual({"appended"}, {connection.receive()["type"] for _ in range(20)})
+        self.assert_logged(self.leader, "auto", "native", "created the topic auto-native automatically")
 
     def test_status_lists_the_refused_clients(self) -> None:
         node = self.followers[0]
@@ -126,6 +195,24 @@ class TeamsOfASecuredCluster(SecuredCluster):
             self.assertEqual(0, done.returncode, done.stderr)
         copy = self.call(owner, "GET", "topics/copy")
         self.assertEqual(("compact", 5), (copy["cleanup"], copy["keep_tombstones_ms"]))
+
+    def test_a_team_cannot_replace_or_hide_the_services_of_another(self) -> None:
+        shop, mail = (self.access.token(team, f"services={team}-") for team in ("shop", "mail"))
+        self.call(mail, "PUT", "agent/service/register", {"Name": "mail-web", "ID": "web"})
+        self.call(shop, "PUT", "agent/service/register", {"Name": "shop-web", "ID": "web"}, 403)
+        node = {"Node": "rds", "Address": "192.0.2.7"}
+        # The removal of a node takes several transactions, and the foreign service comes last.
+        for token, name in [(mail, "mail-db"), *((shop, f"shop-{number}") for number in range(20))]:
+            self.call(token, "PUT", "catalog/register", node | {"Service": {"Service": name, "ID": name[::-1]}})
+        before = [self.call(mail, "GET", path) for path in ("catalog/node/rds", "health/node/rds")]
+        for change in ({"Address": "192.0.2.8"}, {"Check": {"Name": "down", "Status": "critical"}},
+                       {"Service": {"Service": "shop-db", "ID": "bd-liam"}},
+                       {"Check": {"Name": "down", "ServiceID": "bd-liam"}}):
+            self.call(shop, "PUT", "catalog/register", node | change, 403)
+        self.call(shop, "PUT", "catalog/deregister", node, 403)
+        self.assertEqual(before, [self.call(mail, "GET", path) for path in ("catalog/node/rds", "health/node/rds")])
+        self.call(mail, "PUT", "catalog/deregister", node | {"ServiceID": "bd-liam"})
+        self.call(shop, "PUT", "catalog/deregister", node)
 
     def test_a_transaction_stages_no_offset_in_the_group_of_another_team(self) -> None:
         owner = self.access.token("owner", "all")

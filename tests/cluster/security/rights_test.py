@@ -37,30 +37,45 @@ NO_CALLS = {"other", "start", "packets", "HTTP", "TLS handshake", "closed connec
 NO_CALLS.add("DNS")
 
 NOT_LEADER, NOT_COORDINATOR = 6, 16
-# Only the coordinator checks the topics of these calls. A follower refers every token that may read some topic to it.
-AT_COORDINATOR = {f"`Kafka/{name}`" for name in (
-    "OffsetCommit", "OffsetDelete", "JoinGroup", "LeaveGroup", "ConsumerGroupHeartbeat", "ConsumerGroupDescribe",
-    "DescribeGroups", "DeleteGroups", "ShareGroupHeartbeat", "ShareFetch", "ShareAcknowledge",
-    "DescribeShareGroupOffsets", "AlterShareGroupOffsets", "DeleteShareGroupOffsets")}
+# Only the coordinator checks the topics of these calls. A follower refers every token with this need to it.
+AT_COORDINATOR = {f"`Kafka/{name}`": need for need, names in {
+    "`monitor=ANY`": ("ConsumerGroupDescribe", "DescribeGroups", "DescribeShareGroupOffsets"),
+    "`view=ANY group=GROUP`": ("OffsetCommit", "OffsetDelete", "JoinGroup", "LeaveGroup", "ConsumerGroupHeartbeat",
+                               "DeleteGroups", "ShareGroupHeartbeat", "ShareFetch", "ShareAcknowledge",
+                               "AlterShareGroupOffsets", "DeleteShareGroupOffsets")}.items() for name in names}
+# The names of the calls that change nothing have this form.
+ONLY_LOOKS = re.compile(r"`(GET |POST /v1/decode|POST /subjects/\*`|POST /compatibility/|tail`|read`"
+                        r"|Kafka/(\w*Describe|List|Fetch`|OffsetFetch|FindCoordinator|Metadata` of))")
 
 STRANGER = "no token"
 # The rights of each token that is tried, and the words of the table for which it is enough.
 GET_KEY, PUT_KEY = {"get=KEY", "get=ANY"}, {"get=KEY", "get=ANY", "put=KEY", "put=ANY"}
-READ, APPEND = ({f"{right}={logs}" for logs in ("messages", "TOPIC", "ANY")} for right in ("read", "append"))
+VIEW, APPEND = ({f"{right}={logs}" for logs in ("messages", "TOPIC", "ANY")} for right in ("view", "append"))
+MONITOR, GROUP = {"monitor=TOPIC", "monitor=ANY"}, {"group=GROUP", "group=ANY"}
+VIEW |= MONITOR
+READ, READ_OTHERS = VIEW | GROUP, {"view=ANY", "monitor=ANY"} | GROUP
 MANAGE = {"manage=TOPIC", "manage=ANY"}
-PLAIN = ("services", "backup", "operate")
+SERVICES = {"services", "services=SERVICE", "services=ANY"}
 TOKENS: dict[str, set[str]] = {
-    "": set(), **{right: {right} for right in PLAIN}, "operate": MANAGE | {"manage", "operate"},
-    "manage=app": MANAGE, "read-topic=app append-topic=app manage-topic=app": {"read=ANY", "append=ANY", "manage=ANY"},
+    "": set(), "services": SERVICES, "backup": {"backup"}, "operate": MANAGE | {"manage", "operate"},
+    "manage=app": MANAGE,
+    "read-topic=app append-topic=app manage-topic=app": READ_OTHERS | {"append=ANY", "manage=ANY"},
     "get=app/": GET_KEY, "put=app/": PUT_KEY, "get": GET_KEY | {"get"}, "put": PUT_KEY | {"get"},
     "append get=app/": GET_KEY | APPEND,
     "append get=other/": APPEND | {"get=ANY"}, "put=apq": {"get=ANY", "put=ANY"},
-    "read": READ | {"read"}, "read=app": {"read=TOPIC", "read=ANY"},
+    "read": READ, "read=app": READ - {"view=messages"},
     "append": APPEND, "append=app": {"append=TOPIC", "append=ANY"},
-    "read=mess append=messages": (READ | APPEND) - {"read=TOPIC", "append=TOPIC"},
-    "read append=app": READ | {"read", "append=TOPIC", "append=ANY"},
+    "read=mess append=messages": READ_OTHERS | {"view=messages", "append=messages", "append=ANY"},
+    "read append=app": READ | {"append=TOPIC", "append=ANY"},
+    "monitor": MONITOR, "view": VIEW, "monitor=app view=app": {"monitor=ANY", "view=ANY"},
+    "monitor=app- group": MONITOR | GROUP,
+    "view=app- group=app- append=app-": READ - {"view=messages"} | {"append=TOPIC", "append=ANY"},
+    "view group=app append=app-": VIEW | {"group=ANY", "append=TOPIC", "append=ANY"},
+    "services=job services=other": SERVICES - {"services"}, "services=jo": {"services=ANY"},
+    "services=jo host=node-": {"services=ANY", "host=MEMBER"}, "host": {"host=HOST", "host=MEMBER"},
     "host=app": {"host=HOST"}, "host=apq": set(),
-    "all": PUT_KEY | READ | APPEND | MANAGE | {"get", "read", "manage", "host=HOST", *PLAIN},
+    "all": PUT_KEY | READ | APPEND | MANAGE | SERVICES
+    | {"get", "manage", "host=HOST", "host=MEMBER", "backup", "operate"},
 }
 
 
@@ -220,12 +235,14 @@ class PermissionTable(ClusterTest):
         print("\n| protocol | call | needs | tried by | served | refused |\n|---|---|---|---|---|---|")
         for protocol, need, call in rows():
             with self.subTest(call):
-                if self.is_at_follower and call in AT_COORDINATOR:
-                    need = "`read=ANY`"
+                if self.is_at_follower:
+                    need = AT_COORDINATOR.get(call, need)
                 ways = self.ways(protocol, call.replace("`", ""))
                 for way, is_served in ways:
                     served = {rights for rights, token in self.tokens.items() if is_served(token)}
                     self.assertEqual(allowed_by(need), served, way)
+                    if served & {"monitor", "view"} and "" not in served:
+                        self.assertRegex(call, ONLY_LOOKS)
                 print(f"| {protocol} | {call} | {need} | {', '.join(dict(ways))} | {len(served)} | "
                       f"{len(self.tokens) - len(served)} |")
 
@@ -342,12 +359,19 @@ class Rights(PermissionTable):
         narrow = self.kafka_with(self.access.token("app", "read=app", "append=app"))
         self.assertIn(share.configure(wide, "jobs", {share.DEAD_LETTERS: "payroll"}), REFUSALS)
         self.assertEqual(0, share.configure(wide, "jobs", {share.DEAD_LETTERS: "app-dead"}))
-        for name, value in ((share.DEAD_LETTERS, "app-other"), (share.DEAD_LETTERS, None), (share.COPIES, "true")):
+        for name, value in ((share.DEAD_LETTERS, "payroll"), (share.COPIED_TOPIC, "payroll"), (share.COPIES, "true")):
             self.assertIn(share.configure(narrow, "jobs", {name: value}), REFUSALS)
+        self.assertEqual(0, share.configure(narrow, "jobs", {share.COPIED_TOPIC: "app-log"}))
+        # The narrow token must not redirect the copies that a wider one has chosen.
+        for copies in ({share.COPIES: "true"}, {share.COPIES: None, share.COPIED_TOPIC: "payroll"}):
+            self.assertEqual(0, share.configure(wide, "jobs", copies))
+            for topic in ("app-other", None):
+                self.assertIn(share.configure(narrow, "jobs", {share.DEAD_LETTERS: topic}), REFUSALS)
         self.assertEqual(0, share.configure(narrow, "jobs", share.EARLIEST))
-        # AlterConfigs would delete the configs that it does not name.
+        settings = [{"name": share.DEAD_LETTERS, "value": "app-other"},
+                    {"name": share.COPIED_TOPIC, "value": "payroll"}]
         self.assertTrue(REFUSALS & errors_in(
-            narrow.ask(ALTER_CONFIGS, 2, resources=[{"type": share.GROUP, "name": "jobs"}])))
+            narrow.ask(ALTER_CONFIGS, 2, resources=[{"type": share.GROUP, "name": "jobs", "settings": settings}])))
         configs = share.group_configs(wide, "jobs")
         self.assertEqual(["app-dead", "false"], [configs[share.DEAD_LETTERS], configs[share.COPIES]])
 

@@ -454,6 +454,28 @@ class DashboardOfAClosedCluster(dashboard_test.InBrowser):
             self.assertEqual([], [words for words in absent if words in page.text("#view")], view)
         self.assertEqual([], [complaint for complaint in page.complaints if "status of 403" in complaint])
 
+    def test_offers_no_change_to_a_token_that_can_only_look(self):
+        headers = {"Authorization": f"Bearer {self.access.token('anna', 'all')}"}
+        page = self.open_logged_out()
+        for path, body in {"topics/shop.orders": {}, "groups/shop.packing/shop.orders": {"offset": 0}}.items():
+            request = json.dumps({"method": "PUT", "headers": headers, "body": json.dumps(body)})
+            self.assertEqual(200, page.value(f"fetch('/v1/{path}', {request}).then(response => response.status)"), path)
+        for words, offered in (("monitor", []), ("view=shop. group=mail.", ["Follow", "Schemas"]),
+                               ("view group=shop.", ["Follow", "Schemas", "Reset offsets", "Delete group"])):
+            page = self.open_logged_out()
+            self.log_in(self.access.token("looks", *words.split()))
+            self.see(page, "#sections", "Topics")
+            shown = ""
+            for view, text in (("topics", "shop.orders"), ("topics/shop.orders", "Oldest"),
+                               ("topics/shop.orders?tab=settings", "Retention time"), ("groups", "shop.packing"),
+                               ("groups/shop.packing", "Last commit")):
+                page.go(f"#/{view}")
+                self.see(page, "#view", text)
+                shown += page.text("#view")
+            self.assertEqual(offered, [text for text in ("Follow", "Schemas", "Reset offsets", "Delete group", "Change",
+                                                         "Create topic", "Send a message") if text in shown], words)
+            self.assertEqual([], [complaint for complaint in page.complaints if "status of 403" in complaint])
+
     def test_asks_for_a_token_and_then_shows_what_others_show(self):
         page = self.open_logged_out()
         self.see(page, "#verdict-title", "requires authentication")

@@ -37,6 +37,12 @@ SILENCE = Http("PUT", "/v1/silences?kind=no-backup")
 MAKE_LOG = Http("PUT", "/v1/topics/app-brief", {"retention_ms": None})
 REMOVE_LOG = Http("DELETE", "/v1/topics/app-brief")
 ANNOUNCE_HOST = Http("PUT", "/v1/hosts/app-host", {"Address": "192.0.2.8"})
+ADD_SERVICE = Http("PUT", "/v1/agent/service/register", {"Name": "other"})
+ADD_CHECK = Http("PUT", "/v1/agent/check/register", {"Name": "other", "ServiceID": "job", "TTL": "1h"})
+ADD_EXTERNAL = Http("PUT", "/v1/catalog/register",
+                    {"Node": "rds", "Address": "192.0.2.7", "Service": {"Service": "job"}})
+ADD_MEMBER_CHECK = Http("PUT", "/v1/agent/check/register", {"Name": "disk", "TTL": "1h"})
+BEGIN_MAINTENANCE = Http("PUT", "/v1/agent/maintenance?enable=true")
 QUEUE = "/v1/groups/app-workers/app-jobs"
 TAKE_JOB = Http("POST", f"{QUEUE}/take")
 
@@ -175,17 +181,24 @@ class Cases:
             "PUT /v1/txn that only reads": ending("", [{"KV": {"Verb": "get", "Key": "app/key"}}]),
             **dict.fromkeys(("GET /v1/session/info/", "PUT /v1/session/renew/"), ending(self.session)),
             "PUT /v1/session/destroy/": ending("5f0c5f0c-0000-4000-8000-000000000001"),
-            **dict.fromkeys(("PUT /v1/agent/service/deregister/", "PUT /v1/agent/check/deregister/"), ending("other")),
-            "PUT /v1/agent/service/register": ending("", {"Name": "other"}),
+            "PUT /v1/agent/service/register": [ADD_SERVICE],
+            "PUT /v1/agent/service/deregister/": [Http(method, path + "other", before=(ADD_SERVICE,))],
             "PUT /v1/agent/service/maintenance/": ending("job?enable=true"),
-            "PUT /v1/agent/maintenance": ending("?enable=false"),
-            **dict.fromkeys(("PUT /v1/catalog/register", "PUT /v1/catalog/deregister"),
-                            ending("", {"Node": "rds", "Address": "192.0.2.7"})),
+            "PUT /v1/agent/check/register": [ADD_CHECK],
+            "PUT /v1/agent/check/deregister/": [Http(method, path + "other", before=(ADD_CHECK,))],
+            "PUT /v1/agent/check/register without a service": [ADD_MEMBER_CHECK],
+            **{f"PUT /v1/agent/check/{verb}/ without a service":
+               [Http(method, path + "disk", before=(ADD_MEMBER_CHECK,))] for verb in ("pass", "deregister")},
+            "PUT /v1/agent/maintenance": [BEGIN_MAINTENANCE],
+            "PUT /v1/agent/maintenance that ends it":
+                [Http(method, path + "?enable=false", before=(BEGIN_MAINTENANCE,))],
+            "PUT /v1/catalog/register": [ADD_EXTERNAL],
+            "PUT /v1/catalog/deregister": [Http(method, path, {"Node": "rds", **part}, before=(ADD_EXTERNAL,))
+                                           for part in ({}, {"ServiceID": "job"})],
             "PUT /v1/hosts/": [ANNOUNCE_HOST, Http(method, ANNOUNCE_HOST.target, before=(ANNOUNCE_HOST,))],
             "DELETE /v1/hosts/": [Http(method, ANNOUNCE_HOST.target, before=(ANNOUNCE_HOST,))],
             "POST /v1/decode": ending("", {"values": [b64(b"plain")]}),
             "POST /v1/dns": ending("", dns_cases.query("web.service.consul", dns_cases.A)),
-            "PUT /v1/agent/check/register": ending("", {"Name": "other", "ServiceID": "job", "TTL": "1h"}),
             **{f"PUT /v1/agent/check/{verb}/": [Http(way, path + "runs") for way in ("PUT", "GET")]
                for verb in ("pass", "warn", "fail")},
             "PUT /v1/agent/check/update/": ending("runs", {"Status": "passing"}),

@@ -30,6 +30,7 @@ UNKNOWN_MEMBER_ID, INVALID_REQUEST, GROUP_ID_NOT_FOUND, FENCED_MEMBER_EPOCH = 25
 INVALID_RECORD_STATE, SHARE_SESSION_NOT_FOUND, INVALID_SHARE_SESSION_EPOCH = 121, 122, 123
 EARLIEST = {"share.auto.offset.reset": "earliest"}
 DEAD_LETTERS, COPIES = "errors.deadletterqueue.topic.name", "errors.deadletterqueue.copy.record.enable"
+COPIED_TOPIC = "errors.deadletterqueue.copy.topic"
 
 # The member epoch is called `generation`, as in small_kafka_groups.py.
 SHARE_HEARTBEAT = Call(76, 0, "group:string member:string generation:int32 rack:string=null names:[string]=null", """

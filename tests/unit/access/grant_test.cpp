@@ -19,7 +19,7 @@ TEST(Grant, WithoutARightIsGoodForWhatNeedsAnyToken) {
   const Grant grant = grant_of("prometheus-2@host.example");
   EXPECT_EQ(grant.name(), "prometheus-2@host.example");
   EXPECT_TRUE(grant.has(Right::token));
-  for (const Right right : {Right::read, Right::append, Right::keys, Right::services, Right::backup,
+  for (const Right right : {Right::view, Right::append, Right::keys, Right::services, Right::backup,
                             Right::operate, Right::member})
     EXPECT_FALSE(grant.has(right)) << to_string(right);
   EXPECT_FALSE(grant.may_get("a"));
@@ -28,7 +28,7 @@ TEST(Grant, WithoutARightIsGoodForWhatNeedsAnyToken) {
 TEST(Grant, OfAllMakesNoMember) {
   const Grant grant = grant_of("admin all");
   for (const Right right :
-       {Right::read, Right::append, Right::keys, Right::services, Right::backup, Right::operate})
+       {Right::view, Right::append, Right::keys, Right::services, Right::backup, Right::operate})
     EXPECT_TRUE(grant.has(right)) << to_string(right);
   EXPECT_TRUE(grant.may_put(""));
   EXPECT_FALSE(grant.has(Right::member));
@@ -38,13 +38,14 @@ TEST(Grant, HasEachRightThatItNamesAndNoOther) {
   const Grant grant = grant_of("billing append services");
   EXPECT_TRUE(grant.has(Right::append));
   EXPECT_TRUE(grant.has(Right::services));
-  EXPECT_FALSE(grant.has(Right::read));
+  EXPECT_FALSE(grant.has(Right::view));
   EXPECT_FALSE(grant.has(Right::operate));
 }
 
 TEST(Grant, OfOneTopicCoversNoOtherName) {
-  for (const Right right : {Right::read, Right::append, Right::manage}) {
-    const std::string front = "team " + std::string(to_string(right));
+  for (const auto& [right, word] :
+       {std::pair{Right::view, "read"}, {Right::append, "append"}, {Right::manage, "manage"}}) {
+    const std::string front = "team " + std::string(word);
     const Grant grant = grant_of(front + "-topic=orders");
     EXPECT_TRUE(grant.may_use_topic(right, "orders"));
     for (const char* other : {"orders-payroll", "order", ""}) EXPECT_FALSE(grant.may_use_topic(right, other));
@@ -70,19 +71,19 @@ TEST(Grant, OfAPrefixOfLogsIsForTheseLogsAlone) {
   EXPECT_TRUE(grant.has(Right::append));
   EXPECT_TRUE(grant.may_use_topic(Right::append, "orders"));
   EXPECT_TRUE(grant.may_use_topic(Right::append, "orders-eu"));
-  EXPECT_TRUE(grant.may_use_topic(Right::read, "audit.2027"));
-  EXPECT_TRUE(grant.may_use_topic(Right::read, "Mail"));
+  EXPECT_TRUE(grant.may_use_topic(Right::view, "audit.2027"));
+  EXPECT_TRUE(grant.may_use_topic(Right::view, "Mail"));
   for (const char* name : {"", "order", "messages", "audit.2027"})
     EXPECT_FALSE(grant.may_use_topic(Right::append, name)) << name;
   for (const char* name : {"", "orders", "messages", "audit", "mail"})
-    EXPECT_FALSE(grant.may_use_topic(Right::read, name)) << name;
+    EXPECT_FALSE(grant.may_use_topic(Right::view, name)) << name;
   EXPECT_FALSE(grant.has(Right::keys));
 }
 
 TEST(Grant, WithoutAPrefixIsForAllLogs) {
   for (const char* text : {"billing read append", "billing all"}) {
     for (const char* name : {"", "messages", "orders"}) {
-      EXPECT_TRUE(grant_of(text).may_use_topic(Right::read, name)) << text << name;
+      EXPECT_TRUE(grant_of(text).may_use_topic(Right::view, name)) << text << name;
       EXPECT_TRUE(grant_of(text).may_use_topic(Right::append, name)) << text << name;
     }
   }
@@ -93,6 +94,34 @@ TEST(Grant, EndsWhenItsLastDayIsOver) {
   EXPECT_FALSE(grant.has_ended(first_of_july_2027_ms - 1000));
   EXPECT_TRUE(grant.has_ended(first_of_july_2027_ms));
   EXPECT_FALSE(grant_of("billing all").has_ended(~std::uint64_t{0}));
+}
+
+TEST(Grant, ANameIsExactUnlessItEndsInASeparator) {
+  for (const Right right : {Right::monitor, Right::view, Right::group, Right::services}) {
+    const std::string front = "billing " + std::string(to_string(right));
+    EXPECT_TRUE(grant_of(front).covers(right, ""));
+    EXPECT_TRUE(grant_of(front + "=shop").covers(right, "shop"));
+    for (const std::string prefix : {"shop.", "shop-", "shop_"}) {
+      EXPECT_FALSE(grant_of(front + "=shop").covers(right, prefix + "a"));
+      EXPECT_TRUE(grant_of(front + "=" + prefix).covers(right, prefix + "a"));
+      for (const char* other : {"shop", "shopping", ""})
+        EXPECT_FALSE(grant_of(front + "=" + prefix).covers(right, other));
+    }
+    for (const char* name : {"=", "=a*", "=a%2A", "=%2A", "=a%2", "-topic=a"})
+      EXPECT_FALSE(Grant::read(front + name)) << name;
+  }
+  EXPECT_TRUE(grant_of("billing " + word_for(Right::group, "a b:%")).covers(Right::group, "a b:%"));
+}
+
+TEST(Grant, ReadIsViewWithEveryGroupAndCannotLookConfined) {
+  EXPECT_TRUE(grant_of("billing read-topic=a").covers(Right::group, ""));
+  EXPECT_TRUE(grant_of("billing view=a").covers(Right::monitor, "a"));
+  EXPECT_FALSE(grant_of("billing view").has(Right::group));
+  EXPECT_FALSE(grant_of("billing monitor").has(Right::view));
+  for (const std::string words : {"read group", "group=a read=a", "read-topic=a group=a"}) {
+    EXPECT_FALSE(Grant::read("billing " + words)) << words;
+    EXPECT_FALSE(Grant::of_login("sso:ann", words, 0, {}).value().check_confinement()) << words;
+  }
 }
 
 TEST(Grant, IsRefusedWholeIfAnyPartIsUnknownOrRepeated) {

@@ -52,7 +52,7 @@ class LocalStoreTest : public testing::Test {
   Verdict begin_to_add(const std::string& json) {
     auto verdict = std::make_shared<std::string>();
     auto [service, checks] = defined(json);
-    registry->add(std::move(service), std::move(checks), {}, {}, "127.0.0.1", nullptr, into(verdict));
+    registry->add(std::move(service), std::move(checks), {}, {}, "127.0.0.1", {}, into(verdict));
     return verdict;
   }
   std::string add(const std::string& json) {
@@ -62,7 +62,7 @@ class LocalStoreTest : public testing::Test {
   }
   std::string report(const std::string& check, Health health, const std::string& output = "") {
     const auto verdict = std::make_shared<std::string>();
-    registry->report(check, {health, output}, "127.0.0.1", nullptr, into(verdict));
+    registry->report(check, {health, output}, "127.0.0.1", {}, into(verdict));
     return *verdict;
   }
   std::string redefine(std::vector<catalog::Registry::Definition> wanted,

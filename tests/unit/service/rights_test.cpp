@@ -8,7 +8,9 @@
 #include <vector>
 
 #include "fake_node.hpp"
+#include "protocol/group_configs.hpp"
 #include "protocol/program_write.hpp"
+#include "protocol/topic_configs.hpp"
 
 namespace bellwether::service::rights_test {
 namespace {
@@ -156,9 +158,28 @@ TEST(LogRights, OfAPrefixReachTheFirstLogOnlyIfItCoversThatName) {
 }
 
 TEST(LogRights, ThatAreMissingAreNamedAsATokenTakesThem) {
-  const auto refusal = refuse(grant_of("billing append=orders"), OfTopic{access::Right::read, "orders"});
+  const auto refusal = refuse(grant_of("billing append=orders"), OfTopic{access::Right::view, "orders"});
   ASSERT_TRUE(refusal);
-  EXPECT_EQ(refusal->message, "the token of billing lacks read=orders");
+  EXPECT_EQ(refusal->message, "the token of billing lacks view=orders");
+}
+
+TEST(GroupRights, OfARedriveAreThoseOfItsQueue) {
+  const GrantPtr grant = grant_of("shop view group=shop. group=mails group=other.redrive");
+  for (const char* name : {"shop.jobs", "shop.jobs.redrive", "mails", "mails.redrive", "other.redrive"})
+    EXPECT_FALSE(refuse(grant, OfGroup{name})) << name;
+  for (const char* name :
+       {"shop", "shop.redrive", "mails.redrive.redrive", "mails2", "other", ".redrive", ""})
+    EXPECT_TRUE(refuse(grant, OfGroup{name})) << name;
+  EXPECT_EQ(refuse(grant, OfGroup{"a b"}).value().message, "the token of shop lacks group=a%20b");
+}
+
+// Another token has changed the copied topic between the check and the change.
+TEST(GroupRights, ConcurrentChangesOfDeadLettersDoNotMix) {
+  const std::string edits = with_checked_configs(*grant_of("shop view=shop. append=shop. group"), {},
+                                                 config_edit(dead_letter_topic_config, "shop.dead"));
+  const ShareSettings settings(edit_configs(config_edit(dead_letter_source_config, "payroll"), edits));
+  EXPECT_EQ(settings.dead_letter_topic, "shop.dead");
+  EXPECT_FALSE(settings.copies_records_of("payroll"));
 }
 
 TEST(LogRights, ShowANameToWhoMayReadAppendOrOperate) {

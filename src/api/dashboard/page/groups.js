@@ -3,7 +3,7 @@ import { addressOf } from "./address.js";
 import { call, getLatest, path } from "./ask.js";
 import { html, patch } from "./dom.js";
 import { openDialog } from "./forms.js";
-import { may } from "./permissions.js";
+import { may, mayUseGroup } from "./permissions.js";
 import { getProblems, problemList } from "./problems.js";
 import { configsTable, httpWorkersNote, isShare, jobColumns, jobFacts, jobNotes } from "./queues.js";
 import { openReset } from "./reset.js";
@@ -93,7 +93,7 @@ function topicCard(group, { topic, offsets }, heldBack) {
   const ifCommitted = (cell) => (row) => (row.offset === undefined ? "–" : cell(row));
   const positionColumns = [
     { title: isShare(group) ? "Start" : "Offset", kind: "number",
-      cell: ifCommitted(({ partition, offset }) => (may("read", topic) ? link("topics", topic, { partition, from: offset, open: offset }, count(offset)) : count(offset))) },
+      cell: ifCommitted(({ partition, offset }) => (may("view", topic) ? link("topics", topic, { partition, from: offset, open: offset }, count(offset)) : count(offset))) },
     { title: "End", kind: "number minor", cell: ({ end }) => count(end) },
   ];
   const columns = isShare(group) ? [...jobColumns, ...positionColumns] : [
@@ -102,7 +102,7 @@ function topicCard(group, { topic, offsets }, heldBack) {
     { title: "Owner", cell: ({ owner }) => (owner ? [html("bdi", { title: visible(owner.id) }, visible(owner.client_id)), " ", quiet(owner.host)] : quiet("none")) },
     { title: "Last commit", cell: ({ offset, committed }) => (committed ? ago(committed) : quiet(offset === undefined ? "never" : "unknown")) },
   ];
-  return card(stack(bar(html("h2", {}, link("topics", topic)), may("read", topic) && button("Reset offsets", () => openReset(group.name, topic))),
+  return card(stack(bar(html("h2", {}, link("topics", topic)), mayUseGroup(group.name) && may("view", topic) && button("Reset offsets", () => openReset(group.name, topic))),
     heldBackNote({ name: topic, heldBack })),
   table(`Offsets in ${topic}`, [{ title: "Partition", cell: ({ partition }) => partition }, ...columns], offsets.sort((a, b) => a.partition - b.partition)));
 }
@@ -125,7 +125,7 @@ export function groupView({ name, query }) {
     const topics = topicsOf(group), hasMany = topics.length > topicsInFullMax, totalLag = sum(topics, "lag");
     const shown = topics.filter(({ topic }) => !hasMany || topic === query.topic);
     const heldBack = await Promise.all(shown.map(({ topic }) => heldBackIn(topic)));
-    patch(actions, group.members === 0 && topics.every(({ topic }) => may("read", topic)) && button("Delete group", () => remove(name), { class: "danger" }));
+    patch(actions, group.members === 0 && mayUseGroup(name) && topics.every(({ topic }) => may("view", topic)) && button("Delete group", () => remove(name), { class: "danger" }));
     patch(summary, facts(isShare(group) ? jobFacts(group) : { Lag: count(totalLag), Members: count(group.members), Topics: count(topics.length) }),
       isShare(group) && jobNotes(group.jobs), problemList(problems));
     plot.add(totalLag);

@@ -18,13 +18,15 @@ export async function loadPermissions() {
   byId("account-name").title = name;
 }
 
-// Permissions for keys list prefixes. Those for topics list names, in which a final * makes a prefix.
+// Permissions for keys list prefixes. Those for topics and groups list names, in which a final * makes a prefix.
 export function may(permission, name) {
   if (permission === "get" || permission === "put") return token[permission].some((prefix) => name.startsWith(prefix));
   return token[permission].some((pattern) => (pattern.endsWith("*") ? name.startsWith(pattern.slice(0, -1)) : name === pattern));
 }
 
 export const mayAny = (...permissions) => permissions.some((permission) => token[permission].length > 0);
+// The offsets of `redrive` belong to the owner of their queue.
+export const mayUseGroup = (name) => mayAny("view") && (may("group", name.replace(/\.redrive$/, "")) || token.group.includes(name));
 export const mayOperate = () => token.operate;
-export const maySeeTopics = () => mayAny("read", "append", "manage");
+export const maySeeTopics = () => mayAny("monitor", "append", "manage");
 export const readablePrefixes = () => [...new Set(token.get)];

@@ -40,5 +40,5 @@ const silenceItem = ({ kind, subject, terms, summary }) => html("li", {},
 export const problemList = ({ problems, more, hidden = 0, silences = [] }, hasLinks = false) => problems.length + hidden + silences.length > 0
   && html("ul", { id: "problems", class: "card stack", "aria-label": "Problems" },
     problems.map((problem) => item(problem, hasLinks)), more > 0 && html("li", {}, quiet(`… and ${count(more)} more of these kinds`)),
-    hidden > 0 && html("li", {}, quiet(`${plural(hidden, "problem")} hidden, because this token may not read every topic`)),
+    hidden > 0 && html("li", {}, quiet(`${plural(hidden, "problem")} hidden, because this token may not monitor every topic`)),
     silences.map(silenceItem));

@@ -66,7 +66,7 @@ const change = (topic, setting) => openDialog({
   action: "Review",
   async act({ policy, amount, unit = 1 }, review) {
     const value = policy ?? (amount === "" ? null : amount * unit);
-    const canCount = setting.id === "retention_ms" && value !== null && topic.cleanup !== "compact" && may("read", topic.name);
+    const canCount = setting.id === "retention_ms" && value !== null && topic.cleanup !== "compact" && may("view", topic.name);
     return review.openDialog({
       title: `Change ${topic.name}?`,
       content: [html("p", {}, `${setting.label}: from ${inWords(setting, topic[setting.id])} to ${inWords(setting, value)}`),

@@ -61,7 +61,7 @@ function partitionsTab({ name }) {
     const largest = Math.max(...offsets.map(retainedIn));
     plot.add(rates.of("all"));
     patch(holder, table("Partitions", [
-      { title: "Partition", cell: ({ partition }) => (may("read", name) ? link("topics", name, { partition }, `${partition}`) : partition) },
+      { title: "Partition", cell: ({ partition }) => (may("view", name) ? link("topics", name, { partition }, `${partition}`) : partition) },
       numberColumn("First offset", ({ first }) => first),
       { title: "End offset", kind: "number",
         cell: ({ partition, next }) => [heldBack.has(partition) && [badge(`held at ${count(heldBack.get(partition))}`, "warn"), " "], count(next)] },
@@ -75,10 +75,10 @@ function partitionsTab({ name }) {
 export function topicView(route) {
   const { name, query } = route;
   const tabs = [
-    may("read", name) && { id: "messages", label: "Messages", view: messagesTab },
+    may("view", name) && { id: "messages", label: "Messages", view: messagesTab },
     { id: "partitions", label: "Partitions", view: partitionsTab },
     { id: "groups", label: "Groups", view: groupsTab },
-    { id: "schemas", label: "Schemas", view: schemasTab },
+    mayAny("view", "append", "manage") && { id: "schemas", label: "Schemas", view: schemasTab },
     { id: "settings", label: "Settings", view: settingsTab },
   ].filter(Boolean);
   const chosen = tabs.find(({ id }) => id === query.tab) ?? tabs[0], tab = chosen.view(route);

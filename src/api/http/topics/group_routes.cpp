@@ -42,17 +42,30 @@ void with_groups(const TopicCall::Ptr& call, std::function<void(const state::Con
                                std::move(found));
 }
 
-// As with Kafka's DescribeGroups, a token sees the members and configs only if it may read all topics of the group. An
-// operator sees them, too.
-bool may_see_details(const TopicCall& call, const state::ConsumerGroup* group) {
+bool covers_offsets(const TopicCall& call, access::Right right, const state::ConsumerGroup* group) {
   const auto topic_of = [&topics = call.topics()](PartitionId id) {
     const state::Partition* partition = topics.find(id);
     return partition == nullptr ? std::nullopt
                                 : std::optional<std::string_view>(topics.find(partition->topic_id)->name);
   };
-  if (!service::refuse(call.grant(), access::Right::operate)) return true;
-  return !service::refuse(call.grant(), access::Right::read) &&
-         !service::refuse_partitions(call.grant(), service::partitions_read_by(group), topic_of);
+  return !service::refuse(call.grant(), right) &&
+         !service::refuse_partitions(call.grant(), right, service::partitions_read_by(group), topic_of);
+}
+
+// As with Kafka's DescribeGroups, a token sees the members and configs only if it may monitor all topics of the group. An
+// operator sees them, too.
+bool may_see_details(const TopicCall& call, const state::ConsumerGroup* group) {
+  return !service::refuse(call.grant(), access::Right::operate) ||
+         covers_offsets(call, access::Right::monitor, group);
+}
+
+// Returns the name in the path, or refuses the call. The store checks again, but a dry run never reaches it.
+std::optional<std::string> group_to_change(const TopicCall::Ptr& call) {
+  const auto name = group_in_path(call->request());
+  if (!name) return call->refuse(name.error()), std::nullopt;
+  if (const auto why = service::refuse(call->grant(), service::OfGroup{*name}))
+    return call->refuse(*why), std::nullopt;
+  return *name;
 }
 
 service::GroupMembers::Decode visible_members(const TopicCall& call, const state::ConsumerGroup* group) {
@@ -394,11 +407,11 @@ void find_offsets(const TopicCall::Ptr& call, Moving moving) {
 }
 
 void begin_to_move_group(ReadOffsetReset read_reset, const TopicCall::Ptr& call) {
-  const auto group_name = group_in_path(call->request());
-  if (!group_name) return call->refuse(group_name.error());
+  const auto group_name = group_to_change(call);
+  if (!group_name) return;
   const auto topic = log_in_path(call->request());
   if (!topic) return call->refuse(topic.error());
-  if (const auto why = service::refuse(call->grant(), service::OfTopic{access::Right::read, *topic}))
+  if (const auto why = service::refuse(call->grant(), service::OfTopic{access::Right::view, *topic}))
     return call->refuse(*why);
   const auto reset = read_reset(call->request().body(), now_ms_at(call->service()));
   if (!reset) return call->refuse(reset.error());
@@ -429,8 +442,8 @@ void change_group_configs(const TopicCall::Ptr& call, const std::string& name, c
 }
 
 void begin_to_configure_group(const TopicCall::Ptr& call) {
-  const auto name = group_in_path(call->request());
-  if (!name) return call->refuse(name.error());
+  const auto name = group_to_change(call);
+  if (!name) return;
   const auto edits = read_group_configs(call->request().body());
   if (!edits) return call->refuse(edits.error());
   with_groups(call, [call, name = *name, edits = *edits](const state::ConsumerGroups& groups) {
@@ -455,8 +468,8 @@ void delete_group(const std::string& name, const TopicCall::Ptr& call) {
 }
 
 void begin_to_remove_group(const TopicCall::Ptr& call) {
-  const auto name = group_in_path(call->request());
-  if (!name) return call->refuse(name.error());
+  const auto name = group_to_change(call);
+  if (!name) return;
   // A command for consumer groups raises the cluster's level, which a request for a nonexistent group must not do.
   call->confirm([name = *name](const TopicCall::Ptr& same) {
     if (!same->service().logs()->is_prepared()) return same->refuse(no_such_group(name));
@@ -518,11 +531,11 @@ void delete_unconsumed_offsets(const TopicCall::Ptr& call, const state::Consumer
 }
 
 void begin_to_remove_offsets(const TopicCall::Ptr& call) {
-  const auto group_name = group_in_path(call->request());
-  if (!group_name) return call->refuse(group_name.error());
+  const auto group_name = group_to_change(call);
+  if (!group_name) return;
   const auto topic_name = log_in_path(call->request());
   if (!topic_name) return call->refuse(topic_name.error());
-  if (const auto why = service::refuse(call->grant(), service::OfTopic{access::Right::read, *topic_name}))
+  if (const auto why = service::refuse(call->grant(), service::OfTopic{access::Right::view, *topic_name}))
     return call->refuse(*why);
   with_groups(call, [call, group_name, topic_name](const state::ConsumerGroups& groups) {
     const state::Topic* topic = call->find_or_refuse(*topic_name);

@@ -199,7 +199,7 @@ std::optional<std::string> usable_topic(const TopicCall::Ptr& call) {
   const auto name = log_in_path(call->request());
   if (!name) return call->refuse(name.error()), std::nullopt;
   if (service::may_use_log(call->grant(), *name)) return *name;
-  call->refuse(*service::refuse(call->grant(), service::OfTopic{access::Right::read, *name}));
+  call->refuse(*service::refuse(call->grant(), service::OfTopic{access::Right::monitor, *name}));
   return std::nullopt;
 }
 

@@ -96,8 +96,8 @@ struct DescribeConfigsResource {
     if (resource.resource_type != topic_resource) return unknown_resource();
     if (!is_log_name(resource.resource_name)) return invalid_topic_name();
     if (!service::may_use_log(context.grant(), resource.resource_name))
-      return api_error_of(
-          *service::refuse(context.grant(), service::OfTopic{access::Right::read, resource.resource_name}));
+      return api_error_of(*service::refuse(context.grant(),
+                                           service::OfTopic{access::Right::monitor, resource.resource_name}));
     const service::TopicService& topics = *context.service().logs();
     const state::Topic* topic = topics.logs().find(resource.resource_name);
     if (topic == nullptr) return api_error_of(topics.no_such_topic(resource.resource_name, context.grant()));

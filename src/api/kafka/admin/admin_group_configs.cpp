@@ -20,23 +20,25 @@ ApiError group_error_of(const ErrorAnswer& error) {
   return translated;
 }
 
-void read_latest_groups(const ContextPtr& context, access::Right right,
+void read_latest_groups(const ContextPtr& context, const service::Need& need,
                         std::function<void(const LatestGroups&)> done) {
   context->service().store()->ask(
-      service::StoreService::Freshness::latest, context->grant(), right, &service::StoreService::glance,
+      service::StoreService::Freshness::latest, context->grant(), need, &service::StoreService::glance,
       [](const state::Store& store) { return store.readers(); }, std::move(done), context->requester());
 }
 
-// Returns a plan that calls `use` with the group's configs, if the client may use that group.
-Plan with_group_configs(std::string_view group_id,
+// Returns a plan that calls `use` with the group's configs. `right` is `monitor` to show them, or `view` to change them.
+Plan with_group_configs(std::string_view group_id, access::Right right,
                         std::function<void(const AdminStep&, std::string_view)> use) {
   if (!command::is_group_name(group_id))
     return ApiError{Code::invalid_request, "the name of a group has 1 to 255 bytes"};
-  return [group_id, use = std::move(use)](const AdminStep& step) {
-    read_latest_groups(step.context, access::Right::read, [group_id, use, step](const LatestGroups& groups) {
+  const bool is_change = right == access::Right::view;
+  const service::Need need = is_change ? service::Need(service::OfGroup{group_id}) : right;
+  return [group_id, need, may = is_change ? may_use_group : may_see_group,
+          use = std::move(use)](const AdminStep& step) {
+    read_latest_groups(step.context, need, [group_id, may, use, step](const LatestGroups& groups) {
       if (!groups) return step.finish(group_error_of(groups.error()));
-      if (!may_use_group(step.context->grant(), groups->find(group_id),
-                         step.context->service().logs()->logs()))
+      if (!may(step.context->grant(), groups->find(group_id), step.context->service().logs()->logs()))
         return step.finish(
             {Code::group_authorization_failed, "the group reads a topic that the token may not read"});
       use(step, groups->configs_of(group_id));
@@ -135,9 +137,9 @@ void list_config_resources(const ContextPtr& context, const ListConfigResourcesR
                  version = context->version()](const state::Topics& topics) {
       ListConfigResourcesResponse response;
       auto& listed = response.config_resources;
-      if (request.wants(group_resource) && !service::refuse(grant, access::Right::read)) {
+      if (request.wants(group_resource) && !service::refuse(grant, access::Right::monitor)) {
         stored.visit_rows([&](const state::ConsumerGroup& group) {
-          if (!group.configs().empty() && may_use_group(grant, &group, topics))
+          if (!group.configs().empty() && may_see_group(grant, &group, topics))
             listed.push_back({group.name(), group_resource});
         });
       }
@@ -161,26 +163,29 @@ void list_config_resources(const ContextPtr& context, const ListConfigResourcesR
 }  // namespace
 
 Plan plan_group_description(std::string_view group_id, std::vector<ConfigEntry>& found) {
-  return with_group_configs(group_id, [&found](const AdminStep& step, std::string_view configs) {
-    for (const ConfigDefinition& definition : group_config_definitions()) {
-      const auto value = find_config(configs, definition.name);
-      found.push_back({definition.name, definition.type,
-                       std::string(value.value_or(definition.default_value.value_or(""))), !value,
-                       definition.documentation, ConfigEntry::group_source});
-    }
-    step.finish({});
-  });
+  return with_group_configs(
+      group_id, access::Right::monitor, [&found](const AdminStep& step, std::string_view configs) {
+        for (const ConfigDefinition& definition : group_config_definitions()) {
+          const auto value = find_config(configs, definition.name);
+          found.push_back({definition.name, definition.type,
+                           std::string(value.value_or(definition.default_value.value_or(""))), !value,
+                           definition.documentation, ConfigEntry::group_source});
+        }
+        step.finish({});
+      });
 }
 
 Plan plan_group_change(std::string_view group_id, std::span<const AlterableConfig> configs,
                        bool replaces_all) {
   if (configs.size() > limits::topic_configs_max)
     return ApiError{Code::invalid_config, "the request has more configs for one group than Kafka knows"};
-  return with_group_configs(group_id, [group_id, edits = std::vector(configs.begin(), configs.end()),
-                                       replaces_all](const AdminStep& step, std::string_view before) {
-    const auto after = edit_group_configs(std::string(replaces_all ? "" : before), edits);
-    after ? change_group_configs(step, group_id, before, *after) : step.finish(after.error());
-  });
+  return with_group_configs(
+      group_id, access::Right::view,
+      [group_id, edits = std::vector(configs.begin(), configs.end()), replaces_all](const AdminStep& step,
+                                                                                    std::string_view before) {
+        const auto after = edit_group_configs(std::string(replaces_all ? "" : before), edits);
+        after ? change_group_configs(step, group_id, before, *after) : step.finish(after.error());
+      });
 }
 
 void add_list_config_resources(ApiTable& apis) {

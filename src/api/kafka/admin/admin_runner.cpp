@@ -82,6 +82,8 @@ class AdminRunner : public std::enable_shared_from_this<AdminRunner> {
   }
 
   void on_result(ApiError error) {
+    if (is_authorization_failure(error.error_code) && error.error_message)
+      context_->note_denial(*error.error_message);
     job_.on_result(at_++, std::move(error));
     post_next();
   }

@@ -129,6 +129,7 @@ class Fetch final : public DelayedFetch, public std::enable_shared_from_this<Fet
   void plan() {
     if (context_->is_gone()) return;
     plan_ = plan_fetch(request_, terms_, consumer_, topics_);
+    if (!plan_.denial.empty()) context_->note_denial(plan_.denial);
     carry_out_plan();
   }
 

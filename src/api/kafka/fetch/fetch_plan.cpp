@@ -91,13 +91,16 @@ class FetchPlanner {
     return session.active_topics();
   }
 
-  Code validate_topic(const state::Topic* stored, const FetchTopic& topic) const {
+  Code validate_topic(const state::Topic* stored, const FetchTopic& topic) {
     const bool serves = role_ != FetchRole::none;
     if (terms_.is_by_id && stored == nullptr)
       return serves ? Code::unknown_topic_id : Code::not_leader_or_follower;
-    const service::OfTopic need{access::Right::read,
+    const service::OfTopic need{access::Right::view,
                                 stored == nullptr ? topic.topic : std::string_view(stored->name)};
-    if (service::refuse(terms_.grant, need)) return Code::topic_authorization_failed;
+    if (auto denial = service::refuse(terms_.grant, need)) {
+      if (plan_.denial.empty()) plan_.denial = std::move(denial->message);
+      return Code::topic_authorization_failed;
+    }
     return serves ? Code::none : Code::not_leader_or_follower;
   }
 

@@ -2,6 +2,8 @@
 // Threads: the I/O thread.
 #pragma once
 
+#include <string>
+
 #include "api/kafka/fetch/fetch_fairness.hpp"
 #include "api/kafka/fetch/fetch_replicas.hpp"
 #include "api/kafka/fetch/fetch_session.hpp"
@@ -49,6 +51,8 @@ struct FetchPlan {
   bool needs_confirmation = false;
   // This node's end of a partition may lack acknowledged messages until the leader has confirmed it (KA17).
   bool is_at_follower = false;
+  // This text names the first permission that the client lacks.
+  std::string denial;
 };
 
 // Also sets the errors and offsets in `request` that are known without reading.

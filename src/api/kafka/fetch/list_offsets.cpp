@@ -101,7 +101,7 @@ class ListOffsets : public std::enable_shared_from_this<ListOffsets> {
       const state::Topic* stored_topic = topics_.logs().find(topic.name);
       const bool may_use = service::may_use_log(context_->grant(), topic.name);
       const bool may_read =
-          !service::refuse(context_->grant(), service::OfTopic{access::Right::read, topic.name});
+          !service::refuse(context_->grant(), service::OfTopic{access::Right::view, topic.name});
       cost_.records += 1 + topic.partitions.size();
       for (ListOffsetsPartition& partition : topic.partitions) {
         if (partition.is_search() ? !may_read : !may_use) {

@@ -49,7 +49,7 @@ struct GroupDescriber {
     if (error != Code::none) return {group_id, error};
     if (!command::is_group_name(group_id)) return {group_id, Code::invalid_group_id};
     const state::ConsumerGroup* stored = group_store.find(group_id);
-    if (!may_use_group(grant, stored, all_topics)) return {group_id, Code::group_authorization_failed};
+    if (!may_see_group(grant, stored, all_topics)) return {group_id, Code::group_authorization_failed};
     // After this error, clients try DescribeGroups.
     if (!uses_consumer_protocol(stored))
       return {group_id, Code::group_id_not_found, "there is no such group of the consumer protocol"};
@@ -67,18 +67,19 @@ struct GroupDescriber {
       for (const std::string& name : *member->names) listed_bytes += name.size();
       described.members.push_back({member, topics.get()});
     }
-    if (request.include_authorized_operations) described.authorized_operations = operations::on_group;
+    if (request.include_authorized_operations)
+      described.authorized_operations = operations::on_group(grant, group_id);
     return described;
   }
 
   bool may_see(const MemberRecord& member) const {
-    const auto may_read = [this](PartitionId id) {
+    const auto may_monitor = [this](PartitionId id) {
       const auto* partition = topics->find(id);
-      return partition == nullptr || may_read_topic(grant, partition->topic->name);
+      return partition == nullptr || may_monitor_topic(grant, partition->topic->name);
     };
-    return !grant || (std::ranges::all_of(*member.names, std::bind_front(&may_read_topic, grant)) &&
-                      std::ranges::all_of(member.target, may_read) &&
-                      std::ranges::all_of(member.assigned, may_read, &OwnedPartition::id));
+    return !grant || (std::ranges::all_of(*member.names, std::bind_front(&may_monitor_topic, grant)) &&
+                      std::ranges::all_of(member.target, may_monitor) &&
+                      std::ranges::all_of(member.assigned, may_monitor, &OwnedPartition::id));
   }
 };
 
@@ -87,7 +88,7 @@ void describe_consumer_groups(const RuntimePtr& runtime, const ContextPtr& conte
   runtime->run([runtime, context, request = std::move(request)](const Coordinator* coordinator,
                                                                 const auto& group_store) mutable {
     Code error = coordinator == nullptr ? Code::not_coordinator : Code::none;
-    if (service::refuse(context->grant(), access::Right::read)) error = Code::group_authorization_failed;
+    if (service::refuse(context->grant(), access::Right::monitor)) error = Code::group_authorization_failed;
     // The size is not known before the groups are decoded, so this is always work for a worker.
     respond_from_topics(context, context->service().logs()->logs(), {.bytes = limits::described_bytes_max},
                         GroupDescriber{std::move(request), error, group_store, runtime->topics(),

@@ -88,7 +88,7 @@ ListGroupsResponse listed_groups(const ListGroupsRequest& request,
   std::erase_if(response.groups, [&](const ListedGroup& group) {
     return !passes(request.states_filter, group.group_state) ||
            !passes(request.types_filter, group.group_type) ||
-           !may_use_group(grant, group_store.find(group.group_id), topics);
+           !may_see_group(grant, group_store.find(group.group_id), topics);
   });
   return response;
 }
@@ -103,7 +103,8 @@ void list_groups(const RuntimePtr& runtime, const ContextPtr& context, ListGroup
       const bool is_healthy = leadership.leader != nobody && (!leadership.is_here() || !topics.is_prepared());
       return context->respond(ListGroupsResponse{is_healthy ? Code::none : Code::coordinator_not_available});
     }
-    if (service::refuse(context->grant(), access::Right::read)) return context->respond(ListGroupsResponse());
+    if (service::refuse(context->grant(), access::Right::monitor))
+      return context->respond(ListGroupsResponse());
     std::vector<ListedGroup> rebalancing;
     coordinator->visit([&](const std::string& id, const CoordinatedGroup& group, std::string_view state) {
       if (state == "Empty" || state == "Stable" || !group.has_members()) return;
@@ -200,21 +201,22 @@ DescribeGroupsResponse::Group described_group(std::string_view group_id, Coordin
 struct DescribeGroupsJob {
   ContextPtr context;
   std::vector<std::string_view> group_ids;
-  std::int32_t authorized_operations = operations::omitted;
+  bool includes_operations = false;
   DescribeGroupsResponse response = {};
   Cost cost = {};
 };
 
 void describe_next(const RuntimePtr& runtime, const std::shared_ptr<DescribeGroupsJob>& job,
                    Coordinator* coordinator, const state::ConsumerGroups& group_store) {
-  auto& [context, group_ids, authorized_operations, response, cost] = *job;
+  auto& [context, group_ids, includes_operations, response, cost] = *job;
   if (context->is_gone()) return;
   if (response.groups.size() < group_ids.size()) {
     const std::string_view group_id = group_ids[response.groups.size()];
-    const Code code = check_group_access(*context, group_id, coordinator, group_store);
+    const Code code = check_group_description(*context, group_id, coordinator, group_store);
     response.groups.push_back(code == Code::none ? described_group(group_id, *coordinator, group_store)
                                                  : DescribeGroupsResponse::Group{code, group_id});
-    if (code == Code::none) response.groups.back().authorized_operations = authorized_operations;
+    if (code == Code::none && includes_operations)
+      response.groups.back().authorized_operations = operations::on_group(context->grant(), group_id);
     cost += {.records = 1, .bytes = group_id.size()};
     for (const auto& member : response.groups.back().members)
       cost += {.records = 1, .bytes = member.subscription.size() + member.assignment.size()};
@@ -231,7 +233,7 @@ void describe_next(const RuntimePtr& runtime, const std::shared_ptr<DescribeGrou
 
 void describe_groups(const RuntimePtr& runtime, const ContextPtr& context, DescribeGroupsRequest request) {
   const auto job = std::make_shared<DescribeGroupsJob>(DescribeGroupsJob{context, std::move(request.groups)});
-  if (request.include_authorized_operations) job->authorized_operations = operations::on_group;
+  job->includes_operations = request.include_authorized_operations;
   job->response.groups.reserve(job->group_ids.size());
   runtime->run(std::bind_front(&describe_next, runtime, job));
 }

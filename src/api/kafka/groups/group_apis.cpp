@@ -97,7 +97,7 @@ void find_coordinator(const ContextPtr& context, FindCoordinatorRequest decoded)
                      {.records = request->coordinator_keys.size(), .bytes = context->request_bytes()});
   };
   if (request->key_type == FindCoordinatorRequest::group_key_type) {
-    if (const auto refusal = service::refuse(context->grant(), access::Right::read))
+    if (const auto refusal = service::refuse(context->grant(), access::Right::monitor))
       return respond({Code::group_authorization_failed, refusal->message});
   } else if (!request->is_for_transactions()) {
     return respond({Code::invalid_request, "Bellwether coordinates only consumer groups and transactions"});
@@ -105,6 +105,10 @@ void find_coordinator(const ContextPtr& context, FindCoordinatorRequest decoded)
   with_leader(context, [context, request, respond = std::move(respond)](bool is_confirmed) {
     if (!is_confirmed) return respond({Code::coordinator_not_available, std::string(no_leader_text)});
     if (request->is_for_transactions()) return respond(leader_unless(*context, nullptr));
+    // Raising the level is a change, which a token that can only look must not cause.
+    if (!context->service().logs()->is_prepared() && service::refuse_change(context->grant(), {}))
+      return respond(
+          {Code::group_authorization_failed, "there are no groups yet, and the token cannot create one"});
     context->service().logs()->prepare([context, respond](const auto& response) {
       respond(leader_unless(*context, response ? nullptr : &response.error()));
     });
@@ -168,10 +172,33 @@ std::optional<std::string> unreadable_among(const RequestContext& context, const
 // The client must not learn the topic, so only the log has the reason.
 Code refuse_group(RequestContext& context, std::string_view group_id, std::string_view topic,
                   const std::string& cause) {
+  context.note_denial("the token may not read every topic of the group " + printable(group_id));
   context.warn("is refused in the group " + printable(group_id) + ", because the token of " +
                context.grant()->name() + " may not read the topic " +
                printable(topic.substr(0, limits::identifier_bytes_max)) + ", " + cause);
   return Code::group_authorization_failed;
+}
+
+Code refuse_for_offsets(RequestContext& context, std::string_view group_id,
+                        const state::ConsumerGroup* stored) {
+  return refuse_group(
+      context, group_id, unreadable_among(context, service::partitions_read_by(stored)).value_or(""),
+      "in which the group has offsets; bellwetherctl group GROUP --topic TOPIC --remove deletes old ones");
+}
+
+Code check_coordinator(std::string_view group_id, const Coordinator* coordinator) {
+  if (!command::is_group_name(group_id)) return Code::invalid_group_id;
+  return coordinator == nullptr ? Code::not_coordinator : Code::none;
+}
+
+bool covers_offsets(const service::GrantPtr& grant, access::Right right, const state::ConsumerGroup* stored,
+                    const state::Topics& topics) {
+  const auto topic_of = [&topics](PartitionId id) -> std::optional<std::string_view> {
+    const state::Partition* partition = topics.find(id);
+    if (partition == nullptr) return std::nullopt;
+    return topics.find(partition->topic_id)->name;
+  };
+  return !grant || !service::refuse_partitions(grant, right, service::partitions_read_by(stored), topic_of);
 }
 
 // The group's leader sees all subscriptions and assigns their partitions. A consumer of another topic may have
@@ -257,9 +284,17 @@ void leave_group(const RuntimePtr& runtime, const ContextPtr& context, LeaveGrou
 
 Code check_group_request(const RequestContext& context, std::string_view group_id,
                          const Coordinator* coordinator) {
-  if (context.grant() && !context.grant()->has(access::Right::read)) return Code::group_authorization_failed;
-  if (!command::is_group_name(group_id)) return Code::invalid_group_id;
-  return coordinator == nullptr ? Code::not_coordinator : Code::none;
+  return context.refuses(service::OfGroup{group_id}) ? Code::group_authorization_failed
+                                                     : check_coordinator(group_id, coordinator);
+}
+
+Code check_group_description(RequestContext& context, std::string_view group_id,
+                             const Coordinator* coordinator, const state::ConsumerGroups& group_store) {
+  if (context.refuses(access::Right::monitor)) return Code::group_authorization_failed;
+  if (const Code code = check_coordinator(group_id, coordinator); code != Code::none) return code;
+  const state::ConsumerGroup* stored = group_store.find(group_id);
+  if (may_see_group(context.grant(), stored, context.service().logs()->logs())) return Code::none;
+  return refuse_for_offsets(context, group_id, stored);
 }
 
 Code check_group_access(RequestContext& context, std::string_view group_id, const Coordinator* coordinator,
@@ -267,9 +302,7 @@ Code check_group_access(RequestContext& context, std::string_view group_id, cons
   if (const Code code = check_group_request(context, group_id, coordinator); code != Code::none) return code;
   const state::ConsumerGroup* stored = group_store.find(group_id);
   if (may_use_group(context.grant(), stored, context.service().logs()->logs())) return Code::none;
-  return refuse_group(
-      context, group_id, unreadable_among(context, service::partitions_read_by(stored)).value_or(""),
-      "in which the group has offsets; bellwetherctl group GROUP --topic TOPIC --remove deletes old ones");
+  return refuse_for_offsets(context, group_id, stored);
 }
 
 Code check_membership(RequestContext& context, std::string_view group_id, const Coordinator* coordinator,
@@ -300,12 +333,12 @@ Code check_membership(RequestContext& context, std::string_view group_id, const 
 
 bool may_use_group(const service::GrantPtr& grant, const state::ConsumerGroup* stored,
                    const state::Topics& topics) {
-  const auto topic_of = [&topics](PartitionId id) -> std::optional<std::string_view> {
-    const state::Partition* partition = topics.find(id);
-    if (partition == nullptr) return std::nullopt;
-    return topics.find(partition->topic_id)->name;
-  };
-  return !grant || !service::refuse_partitions(grant, service::partitions_read_by(stored), topic_of);
+  return covers_offsets(grant, access::Right::view, stored, topics);
+}
+
+bool may_see_group(const service::GrantPtr& grant, const state::ConsumerGroup* stored,
+                   const state::Topics& topics) {
+  return covers_offsets(grant, access::Right::monitor, stored, topics);
 }
 
 void remove_duplicates(std::vector<std::string_view>& group_ids) {
@@ -314,7 +347,15 @@ void remove_duplicates(std::vector<std::string_view>& group_ids) {
 }
 
 bool may_read_topic(const service::GrantPtr& grant, std::string_view name) {
-  return !grant || (!name.empty() && grant->may_use_topic(access::Right::read, name));
+  return !grant || (!name.empty() && grant->may_use_topic(access::Right::view, name));
+}
+
+bool admits_topic(const RequestContext& context, std::string_view name) {
+  return !context.grant() || (!name.empty() && !context.refuses(service::OfTopic{access::Right::view, name}));
+}
+
+bool may_monitor_topic(const service::GrantPtr& grant, std::string_view name) {
+  return !grant || (!name.empty() && grant->may_use_topic(access::Right::monitor, name));
 }
 
 std::string why_join_waits(const RequestContext& context, std::string_view group_id, GroupProtocol protocol,

@@ -44,6 +44,9 @@ Code check_group_request(const RequestContext& context, std::string_view group_i
 // Checks any other request, which also needs may_use_group().
 Code check_group_access(RequestContext& context, std::string_view group_id, const Coordinator* coordinator,
                         const state::ConsumerGroups& group_store);
+// Checks a request that only describes the group, which needs may_see_group().
+Code check_group_description(RequestContext& context, std::string_view group_id,
+                             const Coordinator* coordinator, const state::ConsumerGroups& group_store);
 // Checks a request to join or leave. The group's offsets in topics that no member reads do not count (LG8).
 Code check_membership(RequestContext& context, std::string_view group_id, const Coordinator* coordinator,
                       const state::ConsumerGroups& group_store);
@@ -51,7 +54,13 @@ Code check_membership(RequestContext& context, std::string_view group_id, const 
 // thread may call this.
 bool may_use_group(const service::GrantPtr& grant, const state::ConsumerGroup* stored,
                    const state::Topics& topics);
+// Does the same for `monitor`.
+bool may_see_group(const service::GrantPtr& grant, const state::ConsumerGroup* stored,
+                   const state::Topics& topics);
 bool may_read_topic(const service::GrantPtr& grant, std::string_view name);
+// Works like may_read_topic(), and notes the reason for the audit line.
+bool admits_topic(const RequestContext& context, std::string_view name);
+bool may_monitor_topic(const service::GrantPtr& grant, std::string_view name);
 // Returns the response that refuses a heartbeat with these topics, or one without an error.
 ConsumerHeartbeatResponse check_subscription(const std::vector<std::string_view>& names,
                                              const service::GrantPtr& grant);

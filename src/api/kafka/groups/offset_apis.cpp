@@ -37,7 +37,7 @@ TopicErrors check_partitions(const RequestContext& context, const std::vector<To
   for (const Topic& requested : topics) {
     const state::Topic* topic = find_requested_topic(context.service().logs()->logs(), requested);
     const std::string_view name = topic != nullptr ? std::string_view(topic->name) : requested.name;
-    Code refusal = may_read_topic(context.grant(), name) ? Code::none : Code::topic_authorization_failed;
+    Code refusal = admits_topic(context, name) ? Code::none : Code::topic_authorization_failed;
     if (topic == nullptr && requested_id_of(requested)) refusal = Code::unknown_topic_id;
     auto& checked = codes.emplace_back(TopicPartitions<PartitionError>{requested.name}).partitions;
     for (const auto& partition : requested.partitions) {
@@ -481,7 +481,7 @@ FetchedOffsets all_offsets_of(const state::ConsumerGroup& stored, const state::T
   });
   FetchedOffsets offsets;
   for (auto& [name, partitions] : by_topic) {
-    if (may_read_topic(grant, name)) offsets.push_back({name, std::move(partitions)});
+    if (may_monitor_topic(grant, name)) offsets.push_back({name, std::move(partitions)});
   }
   return offsets;
 }
@@ -495,7 +495,7 @@ FetchedOffsets requested_offsets_of(const OffsetFetchRequest::Group& group, Code
   std::set<PartitionId> seen;
   for (const auto& [name, partition_indexes] : *group.topics) {
     const Code topic_error =
-        code != Code::none || may_read_topic(grant, name) ? code : Code::topic_authorization_failed;
+        code != Code::none || may_monitor_topic(grant, name) ? code : Code::topic_authorization_failed;
     const state::Topic* topic = topic_error == Code::none && stored != nullptr ? topics.find(name) : nullptr;
     auto& partitions = offsets.emplace_back(FetchedOffsets::value_type{name}).partitions;
     for (const std::int32_t index : partition_indexes) {
@@ -567,7 +567,7 @@ void respond_with_offsets(const ContextPtr& context, OffsetFetchRequest request,
 // Every node can read the latest store, so OffsetFetch needs no coordinator.
 void fetch_offsets(const ContextPtr& context, OffsetFetchRequest request) {
   context->service().store()->ask(
-      service::StoreService::Freshness::latest, context->grant(), access::Right::read,
+      service::StoreService::Freshness::latest, context->grant(), access::Right::monitor,
       &service::StoreService::glance, [](const state::Store& store) { return store.readers(); },
       [context, request = std::move(request)](const auto& groups) mutable {
         const Code code = groups ? Code::none : group_code_of(groups.error());

@@ -128,7 +128,9 @@ class DeadLetters : public std::enable_shared_from_this<DeadLetters> {
   }
 
   void read() {
-    if (!order_.settings.copies_records) return build({});
+    const state::Partition* source = topics_.logs().find(order_.partition);
+    if (source == nullptr || !order_.settings.copies_records_of(topics_.logs().find(source->topic_id)->name))
+      return build({});
     const service::ReadPosition from{.partition = order_.partition,
                                      .offset = order_.records.front().offset,
                                      .isolation = service::Isolation::uncommitted};

@@ -27,7 +27,7 @@ struct ShareSnapshot {
     if (error != Code::none) return error;
     if (!command::is_group_name(group_id)) return Code::invalid_group_id;
     if (listed_bytes > limits::described_bytes_max) return Code::coordinator_not_available;
-    return may_use_group(grant, groups.find(group_id), *topics) ? Code::none
+    return may_see_group(grant, groups.find(group_id), *topics) ? Code::none
                                                                 : Code::group_authorization_failed;
   }
   // Returns null unless a share group has this name.
@@ -51,7 +51,7 @@ void respond_from_snapshot(const RuntimePtr& runtime, const ContextPtr& context,
                         });
   };
   context->service().store()->ask(
-      service::StoreService::Freshness::latest, context->grant(), access::Right::read,
+      service::StoreService::Freshness::latest, context->grant(), access::Right::monitor,
       &service::StoreService::glance, [](const state::Store& store) { return store.readers(); },
       std::move(done), context->requester());
 }
@@ -79,7 +79,7 @@ DescribedShareGroup describe_share_group(ShareSnapshot& snapshot, std::string_vi
   const state::ConsumerGroup* stored = snapshot.find(group_id);
   if (stored == nullptr) return {group_id, Code::group_id_not_found, "there is no such share group"};
   const ShareGroupRecord record = decode_share_record(stored->assignment().get());
-  if (!std::ranges::all_of(record.names_in_use(), std::bind_front(&may_read_topic, snapshot.grant)))
+  if (!std::ranges::all_of(record.names_in_use(), std::bind_front(&may_monitor_topic, snapshot.grant)))
     return {group_id, Code::topic_authorization_failed,
             "the group reads a topic that the token may not read"};
   DescribedShareGroup described{.group_id = group_id,
@@ -104,7 +104,7 @@ void describe_share_groups(const RuntimePtr& runtime, const ContextPtr& context,
         for (const std::string_view group_id : request.group_ids) {
           auto& group = response.results.emplace_back(describe_share_group(snapshot, group_id));
           if (request.include_authorized_operations && group.error_code == Code::none)
-            group.authorized_operations = operations::on_group;
+            group.authorized_operations = operations::on_group(snapshot.grant, group_id);
         }
         return encode(response, version);
       });
@@ -181,13 +181,13 @@ DescribedStarts describe_starts(ShareSnapshot& snapshot, const ShareOffsetsReque
       requested.push_back({topic->name, std::move(indexes)});
   }
   for (const auto& [name, indexes] : requested) {
-    const bool may_read = may_read_topic(snapshot.grant, name);
-    const state::Topic* topic = may_read ? snapshot.topics->find(name) : nullptr;
+    const bool may_monitor = may_monitor_topic(snapshot.grant, name);
+    const state::Topic* topic = may_monitor ? snapshot.topics->find(name) : nullptr;
     described.topics.push_back({name, topic == nullptr ? Uuid() : uuid_of(*topic)});
     for (const std::int32_t index : indexes) {
       described.topics.back().partitions.push_back(
-          may_read ? describe_start(snapshot, group, topic, index)
-                   : DescribedStart{index, Code::topic_authorization_failed});
+          may_monitor ? describe_start(snapshot, group, topic, index)
+                      : DescribedStart{index, Code::topic_authorization_failed});
     }
     snapshot.listed_bytes += name.size() + indexes.size() * sizeof(DescribedStart);
   }

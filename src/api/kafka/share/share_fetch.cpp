@@ -50,7 +50,7 @@ class SharePartitionFinder {
   tl::expected<PartitionId, Code> operator()(const NamedPartition& name) {
     if (std::exchange(topic_id_, name.topic_id) != name.topic_id) {
       topic_ = find_topic(context_.service().logs()->logs(), name.topic_id);
-      may_read_ = topic_ != nullptr && may_read_topic(context_.grant(), topic_->name);
+      may_read_ = topic_ != nullptr && admits_topic(context_, topic_->name);
     }
     if (topic_ == nullptr) return tl::unexpected(Code::unknown_topic_id);
     if (!may_read_) return tl::unexpected(Code::topic_authorization_failed);
@@ -78,7 +78,7 @@ class ShareFetch final : public ShareCall {
         all_(all) {}
 
   void start() {
-    if (service::refuse(context_->grant(), access::Right::read))
+    if (context_->refuses(service::OfGroup{request_.group_id}))
       return refuse(Code::group_authorization_failed);
     if (!command::is_group_name(request_.group_id) || request_.member_id.empty() ||
         request_.member_id.size() > limits::identifier_bytes_max)

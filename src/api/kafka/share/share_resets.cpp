@@ -95,7 +95,7 @@ std::pair<command::Command, std::string> plan_reset(const RequestContext& contex
   const state::Topics& topics = context.service().logs()->logs();
   command::CommitOffsets commit{request.group_id, {}, true, fence};
   for (auto& [name, topic_id, partitions] : request.topics) {
-    const bool may_read = may_read_topic(context.grant(), name);
+    const bool may_read = admits_topic(context, name);
     const state::Topic* topic = may_read ? topics.find(name) : nullptr;
     if (topic != nullptr) topic_id = uuid_of(*topic);
     for (auto& [index, offset, code] : partitions) {
@@ -121,7 +121,7 @@ std::pair<command::Command, std::string> plan_reset(const RequestContext& contex
   command::DeleteOffsets removal{request.group_id, {}, fence};
   merge_topics(request.topics, &DeletedStarts::name, [](const auto&, const auto&) {});
   for (auto& [name, topic_id, code] : request.topics) {
-    const bool may_read = may_read_topic(context.grant(), name);
+    const bool may_read = admits_topic(context, name);
     const state::Topic* topic = may_read ? topics.find(name) : nullptr;
     code = may_read ? Code::unknown_topic_or_partition : Code::topic_authorization_failed;
     if (topic == nullptr || stored == nullptr) continue;
