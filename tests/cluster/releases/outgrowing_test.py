@@ -248,7 +248,9 @@ class OutgrowingToKafka(PageTest):
 
     def consume(self, side: str, group: str, arguments: str) -> list[str]:
         """This consumer is the same on both sides. Without a committed offset, it would skip to the end."""
-        return self.sh(f"kcat -F {side}.kcat -b ${side.upper()} -G {group} -e -q {arguments}").split()
+        # The mirror's token can only look.
+        login = f"-X sasl.password={self.access.token(group, 'view', f'group={group}')}" if side == "old" else ""
+        return self.sh(f"kcat -F {side}.kcat {login} -b ${side.upper()} -G {group} -e -q {arguments}").split()
 
     def repair_refused_messages(self) -> None:
         rows = re.findall(r"^\| `(\w+Exception)` \|.+\| `(.+?)`", (TOP / PAGE).read_text(), re.MULTILINE)
