@@ -78,6 +78,12 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has no free disk space for messages"
           description: "Keys and locks still work. bellwetherctl doctor says what takes the space."
+      - alert: BellwetherShareUsedUp
+        expr: bellwether:problem{kind="share-used-up"}
+        labels: {severity: critical, problem: share-used-up}
+        annotations:
+          summary: "A topic or a prefix is refused, because it has used up its share ({{ $labels.subject }})"
+          description: "Smaller ones go on. bellwetherctl doctor names the topic or the prefix."
       - alert: BellwetherDiskFilling
         expr: >
           (bellwether:member and on (job, subject) bellwether:problem{kind="disk-filling"})

@@ -2,7 +2,8 @@
 bellwether_layer(node_hello SOURCES links/hello_check.cpp report/floor.cpp report/refusals.cpp DEPENDS replication state protocol base)
 
 # What a user tells a node: by itself, so that a fuzzer need not stand on all of the node.
-bellwether_layer(node_options SOURCES options/bucket_flags.cpp options/data_flag.cpp options/options.cpp options/published_addresses.cpp
+bellwether_layer(node_options SOURCES options/bucket_flags.cpp options/data_flag.cpp options/options.cpp options/prefix_limit_flag.cpp
+  options/published_addresses.cpp
   DEPENDS bucket_settings login_settings tracing settings transport storage protocol base version)
 bellwether_runs_once(node_options)
 

@@ -31,8 +31,9 @@ tl::expected<TopicRules::Batch, ErrorAnswer> validate_record_batch(const Bytes& 
 }  // namespace
 
 AppendCheck::AppendCheck(const replication::Replica& replica, const AppendRequest& request) {
-  if (const state::Topic* topic = replica.decided_state().logs().find(request.to.name()))
-    rules_ = topic->policy.rules;
+  const state::Topic* topic = replica.decided_state().logs().find(request.to.name());
+  has_topic_ = topic != nullptr;
+  if (has_topic_) rules_ = topic->policy.rules;
   if (!request.is_record_batch) return;
   now_ms_ = static_cast<std::int64_t>(credible_now_ms(replica));
   cost_ = records::cost_to_check(request.messages.span());

@@ -21,6 +21,8 @@ class AppendCheck {
 
   AppendCheck(const replication::Replica& replica, const AppendRequest& request);
 
+  // Returns false if the append may create its topic.
+  bool has_topic() const { return has_topic_; }
   bool has_rules() const { return rules_ != TopicRules(); }
   const Cost& cost() const { return cost_; }
   // Returns the request as it is to be stored. Only a malformed record batch is refused.
@@ -28,6 +30,7 @@ class AppendCheck {
 
  private:
   TopicRules rules_;
+  bool has_topic_ = false;
   std::int64_t now_ms_ = 0;
   Cost cost_;
 };

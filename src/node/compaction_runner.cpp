@@ -187,7 +187,10 @@ PurgeAnswer CompactionRunner::Impl::purge(Index index) {
 
 compaction::Urgency CompactionRunner::Impl::urgency_of(PartitionId id) const {
   if (purge_ends_.contains(id)) return compaction::Urgency::purge;
-  if (topics_.is_out_of_space()) return compaction::Urgency::full_disk;
+  // A refused topic cannot grow until a usual pass is due, so it would stay refused for days (SH4).
+  const state::Partition* partition = topics_.logs().find(id);
+  if (topics_.is_out_of_space() || (partition != nullptr && topics_.refuses_share_of(partition->topic_id)))
+    return compaction::Urgency::full_disk;
   return is_filling_ ? compaction::Urgency::last_space : compaction::Urgency::usual;
 }
 

@@ -15,6 +15,8 @@
 #include "node/report/refusals.hpp"
 #include "service/audit.hpp"
 #include "service/job_queues.hpp"
+#include "service/key_shares.hpp"
+#include "service/topic_shares.hpp"
 #include "transport/address.hpp"
 
 namespace bellwether::node {
@@ -76,6 +78,13 @@ void refuse_and_close(const Asker& asker, ErrorAnswer why) {
   asker.connection->close_after_output();
 }
 
+// Returns false after refusing the request.
+bool keep_reservation(Asker& asker, service::Reply<Reservation> reserved) {
+  if (!reserved) return answer(asker, Packet(std::move(reserved.error()))), false;
+  asker.reservation = *std::move(reserved);
+  return true;
+}
+
 ArticleNode article_node(NodeId id, const std::string& address) {
   ArticleNode node;
   node.node_id = std::to_string(number(id));
@@ -102,8 +111,7 @@ void Dispatcher::on_packet(const std::shared_ptr<transport::Connection>& connect
                            Packet&& packet) {
   packet_steps[packet.index()].begin();
   if (!batch_) batch_.emplace(engine_);
-  const Asker asker{connection, slot, {}};
-  std::visit([&](auto& content) { take(asker, std::move(content)); }, packet);
+  std::visit([&](auto& content) { take(Asker{connection, slot, {}}, std::move(content)); }, packet);
 }
 
 void Dispatcher::on_batch_end() { batch_.reset(); }
@@ -187,9 +195,20 @@ void Dispatcher::take(const Asker& asker, Message message) {
 }
 
 // ---- requests that change something
-void Dispatcher::take(const Asker& asker, AppendRequest&& request) {
+
+// Returns null if no share limits the request here. A member that does not lead only refers the client to the leader.
+const access::Grant* Dispatcher::grant_to_limit(const Asker& asker) const {
+  const auto& grant = asker.connection->standing().grant;
+  return grant && engine_.replica().is_established() ? &*grant : nullptr;
+}
+
+void Dispatcher::take(Asker asker, AppendRequest&& request) {
   const AppendCheck check(engine_.replica(), request);
-  if (!request.is_record_batch && !check.has_rules()) return append_in_turn(asker, std::move(request));
+  if (!check.has_topic() &&
+      !keep_reservation(asker, service_.logs()->shares()->reserve(grant_to_limit(asker), request.to)))
+    return;
+  if (!request.is_record_batch && !check.has_rules())
+    return append_in_turn(std::move(asker), std::move(request));
   auto go_on = [this, asker = asker](AppendCheck::Checked checked) mutable {
     if (!checked) return answer(asker, Packet(std::move(checked.error())));
     asker.violations = checked->violations;
@@ -241,12 +260,12 @@ Dispatcher::Audit Dispatcher::key_audit(const Asker& asker, const RunRequest& re
   };
 }
 
-void Dispatcher::append_in_turn(const Asker& asker, AppendRequest&& request) {
+void Dispatcher::append_in_turn(Asker asker, AppendRequest&& request) {
   const std::size_t bytes = request.messages.size();
   const bool is_due = engine_.append_queue().may_append(bytes);
   // Without a token, the sender may be a member, which writes the line for its own client.
   const bool creates = asker.connection->standing().grant && service::would_create(service_, request.to.log);
-  if (is_due && !creates) return void(engine_.append(asker, request));
+  if (is_due && !creates) return void(engine_.append(std::move(asker), request));
   const Asker audited = creates ? auditing(asker, is_due, creation_audit(asker, request.to.log)) : asker;
   if (is_due) return void(engine_.append(audited, request));
   asker.connection->pause_input(std::max<std::size_t>(bytes, 1));
@@ -265,12 +284,19 @@ bool Dispatcher::may_begin_caller() {
   return ++callers_begun_ <= new_callers_per_second_max;
 }
 
-void Dispatcher::take(const Asker& asker, const RunRequest& request) {
+void Dispatcher::take(Asker asker, const RunRequest& request) {
   const auto step = engine_.step();
   const bool is_new_of_token =
       request.sequence == 1 && asker.connection && asker.connection->standing().grant;
   if (is_new_of_token && !may_begin_caller())
     return answer(asker, Packet(explain({ErrorCode::busy, nobody, {}, {}}, engine_.replica())));
+  // A token sends one command at a time (KV15). A retry gets its first response, whatever has become of the share.
+  if (const access::Grant* grant = grant_to_limit(asker);
+      grant != nullptr && !engine_.replica().has_commands(group_of(request))) {
+    const auto commands = command::read(request.commands.span(), 1);
+    if (commands && !keep_reservation(asker, service_.store()->shares()->reserve(grant, commands->front())))
+      return;
+  }
   const bool is_due = engine_.may_run(request);
   const bool is_of_token = asker.connection && asker.connection->standing().grant;
   const Asker audited = is_of_token ? auditing(asker, is_due, key_audit(asker, request)) : asker;
@@ -301,7 +327,10 @@ void Dispatcher::take(const Asker& asker, const ChangeLogRequest& request) {
   if (request.action == ChangeLogRequest::Action::trim && logs.leadership().is_here() &&
       logs.transactions().was_ever_used())
     return logs.change(request, service::own_work, respond);
+  auto reserved = logs.shares()->reserve(grant_to_limit(asker), request);
+  if (!reserved) return respond(tl::unexpected(std::move(reserved.error())));
   Asker auditing;
+  auditing.reservation = *std::move(reserved);
   auditing.callback = [this, respond = service::from_packet(respond)](const replication::Answer& given) {
     respond(packet_for(given, engine_.replica()));
   };

@@ -43,8 +43,8 @@ class Dispatcher : public transport::PacketHandler {
  private:
   void take(const Asker& asker, Hello hello);
   void take(const Asker& asker, Message message);
-  void take(const Asker& asker, AppendRequest&& request);
-  void take(const Asker& asker, const RunRequest& request);
+  void take(Asker asker, AppendRequest&& request);
+  void take(Asker asker, const RunRequest& request);
   void take(const Asker& asker, const ChangeLogRequest& request);
   void take(const Asker& asker, const AbortTransactionRequest& request);
   void take(const Asker& asker, RenewRequest request);
@@ -73,7 +73,8 @@ class Dispatcher : public transport::PacketHandler {
   Asker auditing(const Asker& asker, bool is_due, Audit audit);
   Audit creation_audit(const Asker& asker, const std::string& topic);
   Audit key_audit(const Asker& asker, const RunRequest& request);
-  void append_in_turn(const Asker& asker, AppendRequest&& request);
+  void append_in_turn(Asker asker, AppendRequest&& request);
+  const access::Grant* grant_to_limit(const Asker& asker) const;
   bool may_begin_caller();
   Joined joined_as(NodeId id) const;
 

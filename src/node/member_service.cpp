@@ -140,6 +140,9 @@ service::Vitals MemberService::vitals() {
     if (disk_watch_.growth_if_fastest(topic.id) > 0) vitals.fastest_topic = name;
   }
   vitals.near_limits = limit_watch_.near_limits();
+  vitals.used_up_shares = engine_.replica().used_up_shares();
+  vitals.used_up_shares.append_range(logs_.shares()->used_up());
+  vitals.used_up_shares.append_range(store_.shares()->used_up());
   if (status_.door != nullptr) {
     vitals.expiries = status_.door->expiries();
     vitals.open_access = status_.door->open_access();

@@ -20,6 +20,7 @@
 #include "node/relay.hpp"
 #include "node/report/refusals.hpp"
 #include "service/topic_service.hpp"
+#include "service/topic_shares.hpp"
 
 namespace bellwether::node {
 
@@ -57,6 +58,8 @@ class MemberTopics : public service::TopicService {
     engine_.append_queue().wait({.on_turn = std::move(go_on), .is_gone = std::move(is_gone), .bytes = bytes});
   }
   bool is_out_of_space() const override { return engine_.replica().lacks_room_for_messages(); }
+  bool refuses_share_of(TopicId topic) const override { return engine_.replica().refuses_share_of(topic); }
+  service::TopicShares* shares() override { return &shares_; }
   const state::Transactions& transactions() const override {
     return engine_.replica().decided_state().transactions();
   }
@@ -108,6 +111,10 @@ class MemberTopics : public service::TopicService {
   Engine& engine_;
   const MemberStates& members_;
   Tails& tails_;
+  service::TopicShares shares_{
+      {.topics = [this]() -> const state::Topics& { return engine_.replica().tail_state().logs(); },
+       .members = [this] { return engine_.replica().tail_state().members().all().size(); },
+       .default_partitions = engine_.replica().topic_defaults().partitions}};
   Relay relay_;
   PartitionReads partitions_;
   MisdatedBatches misdated_{io_, engine_, partitions_};

@@ -60,6 +60,8 @@ replication::Options core_options(const Options& options, const storage::Identit
   core.new_topics = {options.default_partitions,
                      static_cast<std::uint64_t>(options.default_retention.count()),
                      options.default_retention_bytes};
+  core.prefix_limits = options.prefix_limits;
+  core.retain_bytes = options.retention.bytes;
   core.has_archive = store.archive() != nullptr;
   core.store_bytes_max = options.store_bytes;
   core.history.raises_level = true;

@@ -9,6 +9,7 @@
 
 #include "base/checksum.hpp"
 #include "base/hex.hpp"
+#include "base/join.hpp"
 #include "base/wall_clock.hpp"
 
 namespace bellwether::node {
@@ -44,6 +45,16 @@ std::string checksum_in_words(std::uint64_t checksum) {
   return checksum == 0 ? "none" : "the checksum " + std::to_string(checksum);
 }
 
+// A long list would not fit into a hello.
+std::string prefix_limits_in_words(const std::vector<PrefixLimit>& limits) {
+  constexpr std::size_t shown_bytes_max = 256;
+  std::string list;
+  for (const PrefixLimit& limit : limits) add_to_list(list, limit.prefix + "=" + exact_size(limit.bytes));
+  if (list.empty()) return "none";
+  return list.size() <= shown_bytes_max ? list
+                                        : checksum_in_words(short_checksum(std::as_bytes(std::span(list))));
+}
+
 // The checksum of --logins is the beginning of the fingerprint that `status` and the log show.
 constexpr std::size_t logins_checksum_bytes = 6;
 
@@ -64,6 +75,7 @@ std::vector<std::string> shared_flags(const Options& options) {
       "rebalance-delay=" + exact_duration(options.initial_rebalance_delay),
       "consumer-session-timeout=" + exact_duration(options.consumer_session_timeout),
       "store-bytes=" + exact_size(options.store_bytes),
+      "prefix-limit=" + prefix_limits_in_words(options.prefix_limits),
       "dns-domain=" + options.dns_domain,
       "datacenter=" + options.datacenter,
       "traces=" + checksum_in_words(traces.empty() ? 0 : short_checksum(std::as_bytes(std::span(traces)))),

@@ -20,6 +20,7 @@ enum class Kind {
   too_few_voters,
   disk_stalled,
   disk_full,
+  share_used_up,
   disk_filling,
   disk_slow,
   damaged_files,
@@ -51,7 +52,7 @@ enum class Kind {
   critical_service,
 };
 
-// A problem's subject tells it from the others of its kind. A `name` is that of a flag, a limit, a token, an
+// A problem's subject tells it from the others of its kind. A `name` is that of a flag, a limit, a share, a token, an
 // identity provider, a host or an address.
 enum class Subject { cluster, member, name, topic, group, service };
 
@@ -70,6 +71,8 @@ constexpr auto kinds = std::to_array<KindTraits>({
     {"too-few-voters", Subject::cluster},
     {"disk-stalled", Subject::member},
     {"disk-full", Subject::member},
+    // The subject says what is used up, such as `disk` or `keys`.
+    {"share-used-up", Subject::name},
     {"disk-filling", Subject::member},
     {"disk-slow", Subject::member},
     {"damaged-files", Subject::member},

@@ -15,6 +15,7 @@
 
 #include "election/bully.hpp"
 #include "replication/agreed_time.hpp"
+#include "replication/disk_shares.hpp"
 #include "replication/histories.hpp"
 #include "replication/journal.hpp"
 #include "replication/log.hpp"
@@ -51,6 +52,7 @@ struct Core {
   Ballot promised;
   Role role = Role::follower;
   Room room = Room::enough;
+  DiskFacts disk;
   Waiters waiters;
   // The running round has lasted so many heartbeats, the running one included.
   std::uint64_t round_heartbeats = 1;

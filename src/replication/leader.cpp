@@ -183,10 +183,17 @@ void Leader::append(RequestId request, const Group& group, Bytes messages, const
     const Sequence last = is_known ? producers.last_sequence(group.producer) : 0;
     if (is_known && group.sequence <= last) return answer_repeated(request, group, core_.now);
     if (!has_room_for_messages()) return core_.refuse(request, ErrorCode::disk_full);
-    if (!is_known || group.sequence > last + 1) return doubt(request, group, terms.client);
+    if (!is_known || group.sequence > last + 1) {
+      // The batches after a refused one get the same error, as on a full disk.
+      if (!refuse_for_share(request, group, terms)) doubt(request, group, terms.client);
+      return;
+    }
   }
-  if (!has_room_for_messages() && !take_room_for_letters(terms, group.bytes))
-    return core_.refuse(request, ErrorCode::disk_full);
+  if (!has_room_for_messages()) {
+    if (!take_room_for_letters(terms, group.bytes)) return core_.refuse(request, ErrorCode::disk_full);
+  } else if (refuse_for_share(request, group, terms)) {
+    return;
+  }
   // LO5. Commands run behind the open batch, so nothing comes between this and the place of the messages.
   if (terms.lock) {
     const state::Store* tail = core_.tail_store();
@@ -197,8 +204,9 @@ void Leader::append(RequestId request, const Group& group, Bytes messages, const
   }
   const Index index = core_.log.last() + 1;
   const Offset offset = core_.log.open_tail().place_group(group);
-  const std::uint32_t part =
-      group.part == messages_part ? 0 : core_.log.tail_state().logs().find(group.part)->number;
+  const state::Partition& partition = *core_.log.tail_state().logs().find(group.part);
+  const std::uint32_t part = partition.number;
+  shares_.on_appended(partition.topic_id, group.bytes);
   batch_.add(group, std::move(messages));
   core_.waiters.add(
       index, core_.promised, request,

@@ -22,6 +22,7 @@
 #include "replication/confirmed_questions.hpp"
 #include "replication/core.hpp"
 #include "replication/deadlines.hpp"
+#include "replication/disk_shares.hpp"
 #include "replication/hand_over.hpp"
 #include "replication/membership.hpp"
 #include "replication/open_batch.hpp"
@@ -102,6 +103,8 @@ class Leader {
   bool has_room_for_messages() const;
   // Returns whether this node and a majority have space for everything but messages.
   bool has_kept_space() const;
+  const DiskShares& shares() const { return shares_; }
+  void recount_shares() { shares_.recount(); }
   // What waits to become an entry, and how large that would be.
   bool has_open_batch() const { return !batch_.is_empty() || !commands_.is_empty(); }
   std::size_t open_batch_bytes() const {
@@ -129,6 +132,10 @@ class Leader {
   bool take_room_for(const EntryContent& change);
   bool has_majority_with(Room needed) const;
   bool spares_kept_space() const;
+  bool has_plenty_of_space(NodeId member) const;
+  bool has_majority_with_plenty() const;
+  // Returns true after refusing the request, if its topic has used up its share.
+  bool refuse_for_share(RequestId request, const Group& group, const AppendTerms& terms);
   void follow_space();
   bool waits_for_cleaners() const { return core_.now < waits_for_cleaners_until_; }
   std::variant<Answer, EntryContent> decide(const ChangeLogRequest& change);
@@ -199,6 +206,10 @@ class Leader {
   ReserveShare reserve_;
   // Dead letters have taken this much of the kept space since messages were last accepted.
   ReserveShare letters_;
+  DiskShares shares_{{core_.options.prefix_limits, core_.options.retain_bytes,
+                      [this] { return has_majority_with_plenty(); }},
+                     core_.disk,
+                     [this]() -> const state::Topics& { return core_.log.tail_state().logs(); }};
   Ticks waits_for_cleaners_until_ = 0;
   ReadRounds reads_;
   PostponedGroups postponed_;

@@ -31,13 +31,31 @@ bool Leader::spares_kept_space() const {
     return facts.room == Room::kept && facts.silent_heartbeats &&
            *facts.silent_heartbeats <= election::patience_heartbeats_max;
   };
-  const auto has_plenty = [this](NodeId id) {
-    return !core_.peer(id).has_scarce_space && core_.peer(id).room == Room::enough;
-  };
+  const auto has_plenty = [this](NodeId id) { return has_plenty_of_space(id); };
   const auto& voters = core_.config().voters();
   return std::ranges::any_of(core_.peers, [](const auto& known) { return known.second.has_scarce_space; }) &&
          std::ranges::any_of(voters, is_worth_sparing) &&
          std::cmp_less(std::ranges::count_if(voters, has_plenty), core_.config().majority());
+}
+
+bool Leader::has_plenty_of_space(NodeId member) const {
+  return !core_.peer(member).has_scarce_space && core_.peer(member).room == Room::enough;
+}
+
+// Only a leader that is short of space asks. A silent voter could not take over, whatever it has last reported.
+bool Leader::has_majority_with_plenty() const {
+  const auto could_go_on = [this](NodeId id) {
+    return id != core_.options.self && core_.answers(id) && has_plenty_of_space(id);
+  };
+  return std::cmp_greater_equal(std::ranges::count_if(core_.config().voters(), could_go_on),
+                                core_.config().majority());
+}
+
+bool Leader::refuse_for_share(RequestId request, const Group& group, const AppendTerms& terms) {
+  const TopicId topic = core_.log.tail_state().logs().find(group.part)->topic_id;
+  auto cause = shares_.refuse(topic, group.bytes, terms.is_dead_letter);
+  if (cause) core_.refuse(request, ErrorCode::disk_full, *std::move(cause));
+  return cause.has_value();
 }
 
 bool Leader::has_room_for_messages() const {

@@ -56,6 +56,8 @@ const state::Topic* Leader::log_for(RequestId request, const Destination& to, bo
   if (auto* answer = std::get_if<Answer>(&decision))
     return answer_once_confirmed(request, std::move(*answer)), nullptr;
   if (!has_room_for_messages()) return core_.refuse(request, ErrorCode::disk_full), nullptr;
+  if (auto cause = shares_.refuse_new(to.name()))
+    return core_.refuse(request, ErrorCode::disk_full, *std::move(cause)), nullptr;
   append_entry(std::get<EntryContent>(std::move(decision)));
   return topics.find(to.name());
 }

@@ -62,6 +62,7 @@ bool Leader::admit_to_transaction(RequestId request, const Group& group, const A
   if (rules.repeats_ended_batch(group)) return refuse_reused_sequence(request), false;
   if (answer_out_of_turn(request, group)) return false;
   if (!has_room_for_messages()) return core_.refuse(request, ErrorCode::disk_full), false;
+  if (refuse_for_share(request, group, terms)) return false;
   if (!ruling.operations.empty()) append_operations(std::move(ruling.operations));
   return true;
 }

@@ -5,11 +5,13 @@
 #include <cstddef>
 #include <cstdint>
 #include <set>
+#include <vector>
 
 #include "base/cost.hpp"
 #include "election/round_trips.hpp"
 #include "protocol/ids.hpp"
 #include "protocol/limits.hpp"
+#include "protocol/share_rule.hpp"
 #include "protocol/topic_change.hpp"
 #include "state/floor.hpp"
 #include "state/history.hpp"
@@ -64,6 +66,10 @@ struct Options {
   // As the leader, this node makes a log for its first message (docs/internals/logs.md, LG5).
   bool makes_logs = true;
   TopicDefaults new_topics;
+  // As the leader, this node refuses the topics of a prefix that has reached its limit (SH3).
+  std::vector<PrefixLimit> prefix_limits;
+  // This is the node's --retain-bytes, or 0 (SH4).
+  std::uint64_t retain_bytes = 0;
   // As the leader, this node slows producers down for a voter that lags (producer_pacing.hpp).
   bool paces_producers = true;
   // The runtime has found an archive on its disk (docs/internals/retention.md).

@@ -114,6 +114,18 @@ void Replica::on_scarce_space(NodeId member, bool is_scarce) {
   impl_->core.peers[member].has_scarce_space = is_scarce;
 }
 
+// The cleaner has read about as far as the log is decided.
+void Replica::on_survey(DiskSurvey survey) {
+  impl_->core.disk.survey = std::move(survey);
+  impl_->core.disk.appended_at_survey = appended_bytes_of(decided_state().logs());
+  if (impl_->leader) impl_->leader->recount_shares();
+}
+
+void Replica::on_capacity(std::optional<std::uint64_t> message_bytes_max) {
+  impl_->core.disk.message_bytes_max = message_bytes_max;
+  if (impl_->leader) impl_->leader->recount_shares();
+}
+
 void Replica::compact(const SnapshotPtr& base) {
   if (base->index > this->base()) impl_->core.log.compact(base);
 }
@@ -299,6 +311,15 @@ bool Replica::disk_stalled() const { return impl_->core.disk_stalled(); }
 Room Replica::room() const { return impl_->core.room; }
 bool Replica::lacks_room_for_messages() const {
   return impl_->leader && !impl_->leader->has_room_for_messages();
+}
+bool Replica::refuses_share_of(TopicId topic) const {
+  return impl_->leader && impl_->leader->shares().is_refused(topic);
+}
+std::vector<UsedUpShare> Replica::used_up_shares() const {
+  return impl_->leader ? impl_->leader->shares().used_up() : std::vector<UsedUpShare>();
+}
+bool Replica::has_commands(const CommandGroup& group) const {
+  return store().has_run(group) || impl_->core.log.commands().find(group).has_value();
 }
 bool Replica::lacks_kept_space() const { return impl_->leader && !impl_->leader->has_kept_space(); }
 bool Replica::is_suspended() const { return impl_->leader && impl_->core.bully.is_suspended(); }

@@ -18,6 +18,7 @@
 #include "protocol/packets.hpp"
 #include "replication/append_terms.hpp"
 #include "replication/backlog.hpp"
+#include "replication/disk_survey.hpp"
 #include "replication/options.hpp"
 #include "replication/output.hpp"
 #include "replication/room.hpp"
@@ -68,6 +69,10 @@ class Replica {
   void on_room(Room room);
   // Tells whether the disk of a member, which may be this one, will soon be full of messages (S5).
   void on_scarce_space(NodeId member, bool is_scarce);
+  // Tells how much each topic holds on this node's disk, and how much all messages may take there (SH2). Nullopt stands for a
+  // disk of unknown size. Both calls are linear in the partitions.
+  void on_survey(DiskSurvey survey);
+  void on_capacity(std::optional<std::uint64_t> message_bytes_max);
   // S6: the disk cannot give back these entries, [first, last]. Those that are decided are fetched from the others and come
   // back in Output::repaired; call it again whenever a read fails there.
   void on_damaged(Index first, Index last);
@@ -153,6 +158,11 @@ class Replica {
   bool is_established() const;  // a leader that may append, if there is room
   bool lacks_room_for_messages()
       const;  // a leader that refuses them: here, or on too many of the voters, there is no room
+  // Returns true for a leader that has refused this topic for its size, or for that of its prefix, and still would (SH2, SH3).
+  bool refuses_share_of(TopicId topic) const;
+  std::vector<UsedUpShare> used_up_shares() const;
+  // Returns true if this batch of commands is in the log, so that a request with it is a retry.
+  bool has_commands(const CommandGroup& group) const;
   // Returns true for a leader that has no space even for compaction (S5).
   bool lacks_kept_space() const;
   Ballot promised() const;

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "protocol/share_rule.hpp"
 #include "service/reply.hpp"
 #include "service/rights.hpp"
 
@@ -67,6 +68,7 @@ struct Vitals {
   std::string fastest_topic;
   // Each text has the form "what is in use; what to do".
   std::vector<Notice> near_limits;
+  std::vector<UsedUpShare> used_up_shares;
   std::vector<Notice> expiries;
   // The subject is the label of a provider whose keys cannot be fetched, or empty for the file of --logins.
   std::vector<Notice> login_failures;

@@ -4,6 +4,8 @@
 #include <span>
 #include <string>
 
+#include "service/key_shares.hpp"
+
 namespace bellwether::service {
 
 void StoreService::read_for(const GrantPtr& grant, const Need& need, Freshness freshness, OnStore done) {
@@ -82,6 +84,9 @@ void StoreService::run(const command::Command& command, const GrantPtr& grant, O
   if (auto refusal = refuse_partitions(grant, access::Right::view, partitions_named_by(command),
                                        std::bind_front(&StoreService::topic_of, this)))
     return done(tl::unexpected(*std::move(refusal)));
+  auto reserved = shares() == nullptr ? nullptr : shares()->reserve(grant.get(), command);
+  if (!reserved) return done(tl::unexpected(std::move(reserved.error())));
+  done = holding(*std::move(reserved), std::move(done));
   const std::vector<SessionId> used = sessions_used(*grant, command);
   if (used.empty()) return run(command, std::move(done), requester.trace);
   // The command views the caller's strings, which may be gone when the store responds.

@@ -27,6 +27,8 @@
 
 namespace bellwether::service {
 
+class KeyShares;
+
 class StoreService {
  public:
   using OnOutcome = std::function<void(tl::expected<Outcome, ErrorAnswer>)>;
@@ -95,6 +97,8 @@ class StoreService {
   // function returns the last store that had the events, and the watch is woken again for later changes.
   // Otherwise it returns null.
   virtual const state::Store* store_before_compaction() const { return nullptr; }
+  // Returns null if no prefix is limited in its keys (SH6).
+  virtual KeyShares* shares() { return nullptr; }
 
  protected:
   // These functions run after the permission check. Front ends cannot call them, so none can skip the check or the cost estimate.

@@ -7,6 +7,7 @@
 #include "base/assert.hpp"
 #include "base/little_endian.hpp"
 #include "protocol/error_answer.hpp"
+#include "service/topic_shares.hpp"
 #include "settings/suggestion.hpp"
 #include "state/tables.hpp"
 
@@ -57,13 +58,17 @@ void TopicService::change(ChangeTopicRequest request, const GrantPtr& grant, OnD
   if (request.action != ChangeTopicRequest::Action::prepare && !is_log_name(request.log))
     return done(tl::unexpected(
         refusal(ErrorCode::bad_packet, "that is not a valid topic name", std::string(log_name_rule))));
-  change(std::move(request), std::move(done));
+  auto reserved = shares() == nullptr ? nullptr : shares()->reserve(grant.get(), request);
+  if (!reserved) return done(tl::unexpected(std::move(reserved.error())));
+  change(std::move(request), holding(*std::move(reserved), std::move(done)));
 }
 
 void TopicService::append(AppendRequest request, const GrantPtr& grant, OnAppended done) {
   if (auto refusal = refuse_append(grant, request)) return done(tl::unexpected(*std::move(refusal)));
   if (grant) request.client = grant->name();
-  append(std::move(request), std::move(done));
+  auto reserved = shares() == nullptr ? nullptr : shares()->reserve(grant.get(), request.to);
+  if (!reserved) return done(tl::unexpected(std::move(reserved.error())));
+  append(std::move(request), holding(*std::move(reserved), std::move(done)));
 }
 
 void TopicService::new_producer(const GrantPtr& grant, OnRegistered done) {

@@ -31,6 +31,8 @@
 
 namespace bellwether::service {
 
+class TopicShares;
+
 using StreamRequest = std::variant<TailRequest, ReadRequest>;
 
 // A stream is the response to a StreamRequest, which a front end takes packet by packet, as fast as its client reads.
@@ -193,6 +195,10 @@ class TopicService {
                                  std::function<bool()> is_gone) = 0;
   // Returns true while the leader refuses all messages for lack of free disk space.
   virtual bool is_out_of_space() const { return false; }
+  // Returns true while the leader refuses this topic for its size, or for that of its prefix (SH2, SH3).
+  virtual bool refuses_share_of(TopicId) const { return false; }
+  // Returns null if no prefix is limited in its topics and partitions (SH5).
+  virtual TopicShares* shares() { return nullptr; }
 
   // ---- Kafka's transactions
 

@@ -210,7 +210,7 @@ class Produce : public std::enable_shared_from_this<Produce> {
       refuse(target, Code::not_leader_or_follower, "this member is not the leader");
     } else if (const bool exists = find_target(target).has_value(); !exists || earlier) {
       // The earlier refusal's cause is over, but only a new connection shows where the retries begin (KA14).
-      if (exists && !batch_of(target).is_idempotent() && !topics_.is_out_of_space())
+      if (exists && !batch_of(target).is_idempotent() && !lacks_space(target))
         context_->close_after_responses();
       if (exists && earlier != Code::unknown_topic_or_partition) {
         refuse(target, *earlier, "an earlier batch of this producer was refused");
@@ -299,6 +299,11 @@ class Produce : public std::enable_shared_from_this<Produce> {
 
   std::optional<PartitionId> find_target(const Target& target) const {
     return find_partition(topics_.logs().find(target.topic), target.partition->index);
+  }
+
+  // The target's topic must exist.
+  bool lacks_space(const Target& target) const {
+    return topics_.is_out_of_space() || topics_.refuses_share_of(topics_.logs().find(target.topic)->id);
   }
 
   static RefusedBatches::Batch batch_of(const Target& target) {

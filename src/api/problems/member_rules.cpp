@@ -350,6 +350,7 @@ void check_members(const MemberFacts& facts, const History& history, Time now, R
         "all members with --spread-consumers auto. A follower that freezes then stalls its consumers.");
   }
   check_setup(facts, report);
+  check_shares(facts, report);
   check_own(facts.status.id, facts.vitals, report);
   for (const auto& failure : facts.vitals.login_failures)
     check_login(facts.status.id, failure, time_between(current.login_failing_since.at(failure.subject), now),

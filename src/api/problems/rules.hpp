@@ -126,6 +126,7 @@ void follow_groups(const TopicFacts& facts, const History& before, Time now, His
 void follow_services(const state::Store& store, const History& before, Time now, History& next);
 
 void check_setup(const MemberFacts& facts, Report& report);
+void check_shares(const MemberFacts& facts, Report& report);
 void check_members(const MemberFacts& facts, const History& history, Time now, Report& report);
 void check_topics(const TopicFacts& facts, const History& history, Time now, Report& report);
 void check_job_retention(const MemberFacts& member, const TopicFacts& facts, Report& report);

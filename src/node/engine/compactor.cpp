@@ -100,6 +100,7 @@ void Compactor::look() {
   // Nothing can be dropped without a checkpoint, so the disk has to leave space for the next one.
   store.expect_checkpoint_of(state::estimate_encoded_bytes(replica.store()));
   engine_.follow_archive();
+  engine_.follow_capacity();
   tell_cleaner();
   announce_dropped();
   // Without an archive, old commands could never leave the kept space.

@@ -28,6 +28,22 @@ bool has_large_commands(const RunRequest& request) {
   return request.commands.size() > request.count * AppendQueue::small_bytes_max;
 }
 
+std::optional<std::uint64_t> message_bytes_max_of(const storage::LogStore& store) {
+  return store.space().transform(&storage::DiskSpace::message_bytes_max);
+}
+
+replication::DiskSurvey survey_of(const storage::DiskReport& report, const state::Topics& topics) {
+  replication::DiskSurvey survey{.topics = {}, .index_bytes = report.index_bytes};
+  for (const auto& [id, found] : report.partitions) {
+    const state::Partition* partition = topics.find(id);
+    if (partition == nullptr) continue;
+    replication::DiskSurvey::Topic& topic = survey.topics[partition->topic_id];
+    topic.live_bytes += found.live_bytes;
+    topic.header_bytes += found.header_bytes;
+  }
+  return survey;
+}
+
 }  // namespace
 
 Engine::Engine(asio::io_context& io, const replication::Options& options,
@@ -85,7 +101,19 @@ void Engine::begin() {
   ++open_steps_;
   if (!ticked_ && !stopped_) tick();
   ticked_ = true;
+  const replication::Room before = replica_.room();
   replica_.on_room(store_.room(replica_.unwritten_bytes()));
+  // Otherwise the shares would still be those of the full disk for a moment.
+  if (replica_.room() < before) replica_.on_capacity(message_bytes_max_of(store_));
+}
+
+void Engine::on_disk_report(std::shared_ptr<const storage::DiskReport> report) {
+  disk_report_ = std::move(report);
+  if (!stopped_) step()->on_survey(survey_of(*disk_report_, replica_.decided_state().logs()));
+}
+
+void Engine::follow_capacity() {
+  if (!stopped_) step()->on_capacity(message_bytes_max_of(store_));
 }
 
 void Engine::end() noexcept {

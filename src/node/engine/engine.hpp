@@ -118,7 +118,9 @@ class Engine {
   bool may_read_disk() const;
   const storage::DiskReport& disk_report() const { return *disk_report_; }
   std::shared_ptr<const storage::DiskReport> shared_disk_report() const { return disk_report_; }
-  void on_disk_report(std::shared_ptr<const storage::DiskReport> report) { disk_report_ = std::move(report); }
+  void on_disk_report(std::shared_ptr<const storage::DiskReport> report);
+  // Tells the core how much of the disk messages may take (SH2).
+  void follow_capacity();
   // Within a step the core may have decided entries that the cache and first_offset() do not know of yet.
   bool is_cache_current() const { return handed_on_ == replica_.decided(); }
   storage::LogStore& store() { return store_; }

@@ -14,6 +14,7 @@
 #include <unordered_map>
 #include <vector>
 
+#include "base/lifetime.hpp"
 #include "protocol/entry.hpp"
 #include "protocol/packets.hpp"
 #include "replication/append_terms.hpp"
@@ -31,6 +32,8 @@ struct Asker {  // a client's request, or one of the node itself
       {};  // of an append, to measure how long it takes
   // The response to an append warns of these.
   Violations violations = 0;
+  // The request counts against its prefix's share until it is answered (SH7).
+  Reservation reservation = {};
 };
 
 Group group_of(const AppendRequest& request);

@@ -11,9 +11,11 @@
 #include "node/options/bucket_flags.hpp"
 #include "node/options/data_flag.hpp"
 #include "node/options/dev_variable.hpp"
+#include "node/options/dns_name_readers.hpp"
 #include "node/options/help_sections.hpp"
 #include "node/options/list_readers.hpp"
 #include "node/options/no_env_flag.hpp"
+#include "node/options/prefix_limit_flag.hpp"
 #include "protocol/limits.hpp"
 #include "settings/credentials.hpp"
 #include "settings/plain_text.hpp"
@@ -78,34 +80,6 @@ settings::Reader into_rack(std::string& to) {
 settings::Reader into_collector(std::optional<tracing::Collector>& to) {
   return {[&to](std::string_view text) -> Result<void> {
     return tracing::read_collector(text).map([&to](const tracing::Collector& collector) { to = collector; });
-  }};
-}
-
-settings::Reader into_domain(std::string& to) {
-  return {[&to](std::string_view text) -> Result<void> {
-    constexpr std::size_t domain_bytes_max = 63;
-    if (text.ends_with('.')) text.remove_suffix(1);
-    to = settings::lower_case(text);
-    if (to.size() > domain_bytes_max || ("." + to + ".").find("..") != std::string::npos ||
-        to.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-_.") != std::string::npos)
-      return failure(std::errc::invalid_argument,
-                     "write a domain of up to 63 bytes, such as consul or sd.example.com");
-    return {};
-  }};
-}
-
-// The name is a label of DNS names, where it must not be mistaken for one of the labels before it.
-settings::Reader into_datacenter(std::string& to) {
-  return {[&to](std::string_view text) -> Result<void> {
-    constexpr std::size_t datacenter_bytes_max = 63;
-    to = settings::lower_case(text);
-    if (to.empty() || to.size() > datacenter_bytes_max || to.starts_with('_') ||
-        to.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-_") != std::string::npos)
-      return failure(std::errc::invalid_argument,
-                     "write up to 63 letters, digits and dashes, such as eu-west");
-    if (to == "service" || to == "node" || to == "addr")
-      return failure(std::errc::invalid_argument, "DNS names use this word already; choose another name");
-    return {};
   }};
 }
 
@@ -263,6 +237,7 @@ void define_membership(std::vector<settings::Flag>& flags, Raw& raw) {
                    .value = "SIZE",
                    .help = "the same by the size of each partition, such as 10G",
                    .reader = settings::into_size(raw.options.default_retention_bytes, 1, INT64_MAX)});
+  flags.push_back(prefix_limit_flag(raw.options.prefix_limits));
   flags.push_back({.names = "--store-bytes",
                    .value = "SIZE",
                    .usual = "64M",

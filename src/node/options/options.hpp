@@ -15,6 +15,7 @@
 #include "access/keyring.hpp"
 #include "bucket/settings.hpp"
 #include "protocol/limits.hpp"
+#include "protocol/share_rule.hpp"
 #include "settings/address.hpp"
 #include "settings/command_line.hpp"
 #include "settings/environment.hpp"
@@ -81,6 +82,8 @@ struct Options {
   // With 0, new topics keep everything.
   std::chrono::milliseconds default_retention{0};
   std::uint64_t default_retention_bytes = 0;
+  // These are sorted by prefix.
+  std::vector<PrefixLimit> prefix_limits;
   std::uint32_t priority = 0;
   std::chrono::milliseconds heartbeat{100};
   std::uint64_t evict_rounds = 0;  // heartbeat rounds of silence; 0: never

@@ -4,6 +4,7 @@
 #include "node/report/disk_outlook.hpp"
 #include "node/report/log.hpp"
 #include "protocol/limits.hpp"
+#include "replication/disk_shares.hpp"
 
 namespace bellwether::node {
 
@@ -70,13 +71,7 @@ void DiskWatch::log_cleaning(std::uint64_t used_bytes, Clock::time_point now) {
 }
 
 DiskWatch::Sizes DiskWatch::take_sizes() const {
-  const state::Topics& topics = replica_.decided_state().logs();
-  Sizes sizes{Clock::now(), {{messages_log, topics.messages().bytes}}};
-  for (const state::PartitionTable::Run& run : topics.partitions().runs()) {
-    std::uint64_t& bytes = sizes.appended_bytes[run.partitions.front().topic_id];
-    for (const state::Partition& partition : run.partitions) bytes += partition.bytes;
-  }
-  return sizes;
+  return {Clock::now(), replication::appended_bytes_of(replica_.decided_state().logs())};
 }
 
 void DiskWatch::find_fastest() {

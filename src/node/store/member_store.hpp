@@ -11,6 +11,7 @@
 #include "node/store/store_reads.hpp"
 #include "node/store/store_relay.hpp"
 #include "node/store/watches.hpp"
+#include "service/key_shares.hpp"
 #include "service/store_service.hpp"
 
 namespace bellwether::node {
@@ -53,10 +54,15 @@ class MemberStore : public service::StoreService {
   Revision known_revision() override;
   Revision told_upto() const override { return watches_.told_upto(); }
   const state::Store* store_before_compaction() const override { return watches_.store_before_compaction(); }
+  service::KeyShares* shares() override { return &shares_; }
 
  private:
   const NodeId self_;
   Engine& engine_;
+  service::KeyShares shares_{
+      {.store = [this]() -> const state::Store& { return engine_.replica().store(); },
+       .members = [this] { return engine_.replica().tail_state().members().all().size(); },
+       .store_bytes_max = engine_.replica().store_bytes_max()}};
   FreeingTurns freeing_;
   StoreRelay relay_;
   Renewals renewals_;

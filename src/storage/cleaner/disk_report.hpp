@@ -15,6 +15,8 @@ struct DiskReport {
     // Both include the batches' headers.
     std::uint64_t live_bytes = 0;
     std::uint64_t disk_bytes = 0;
+    // The headers take this much of the live bytes.
+    std::uint64_t header_bytes = 0;
     // At least the topic's `retention.bytes` stay if the partition is trimmed to this offset (RT19).
     Offset trim_to = 0;
     // That offset was found for this value of `retention.bytes`.
@@ -26,6 +28,8 @@ struct DiskReport {
   std::uint64_t bytes = 0;
   std::uint64_t dead_bytes = 0;
   std::uint64_t archive_bytes = 0;
+  // The packed files need this much for the lists of their live batches.
+  std::uint64_t index_bytes = 0;
   // The cleaner has written so many bytes since the node started.
   std::uint64_t rewritten_bytes = 0;
   std::uint64_t damaged_files = 0;

@@ -134,7 +134,11 @@ void Survey::measure(Extent& extent, std::uint64_t used_bytes, const Usage& usag
       extent.bytes - (live == 0 ? 0 : std::max<std::uint64_t>(scaled(extent.bytes, live, all), 1));
   extent.exempt_bytes = std::min(scaled(extent.bytes, exempt, all), extent.live_bytes());
   extent.expiring_bytes = scaled(extent.bytes, expiring, all);
-  if (report_) add_to_report(usage, terms, has_just_ended(extent, terms.agreed_ms));
+  if (!report_) return;
+  add_to_report(usage, terms, has_just_ended(extent, terms.agreed_ms));
+  // Only a packed file is measured without its used bytes.
+  if (used_bytes == 0 && live > 0)
+    report_->index_bytes += scaled(extent.bytes - std::min(extent.bytes, stored), live, stored);
 }
 
 // Returns true if `retention.bytes` trims the line once the partition has grown as much again as it just has.
@@ -154,8 +158,10 @@ void Survey::add_to_report(const Usage& usage, const Terms& terms, bool is_recen
     // The segment in which the archive ends has batches that are in the archive, too.
     const Offset next = std::exchange(met.first, std::min(met.first, line.first));
     partition.disk_bytes += line.stored_bytes;
-    partition.live_bytes +=
+    const std::uint64_t live =
         stored_between(line, first_live(terms.table, terms.manifest.cut, line.partition, usage.to), next);
+    partition.live_bytes += live;
+    partition.header_bytes += live - scaled(live, line.bytes, line.stored_bytes);
     if (!range->retain_bytes || !usage.is_exact || txn::is_abort_list(line.partition)) continue;
     met.bytes = line.next <= next ? met.bytes + line.bytes : std::max(met.bytes, line.bytes);
     if (is_recent) met.recent_bytes = met.bytes;

@@ -61,6 +61,7 @@ CASES = {
                                 {"process_start_time_seconds": "0+0x65 9+0x5"}, {"leader_changes_total": "0+0x69 4"}),
     "MemberSilent": gauge('member_reachable{member="2"}', 0, 1, silence("member-down", "2")),
     "DiskFull": gauge("disk_room", 0, 1, silence("disk-full", "1")),
+    "ShareUsedUp": problem("share-used-up"),
     "DiskFilling": problem("disk-filling"),
     "TopicFillsDisk": Case({'log_fastest_bytes_per_second{log="t"}': 1, "disk_dead_bytes": 0,
                             "disk_free_for_messages_bytes": rising(-1, 100)},

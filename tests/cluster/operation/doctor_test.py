@@ -11,7 +11,7 @@ from typing import Any
 from case import ClusterTest, thorough
 from clock import JumpingClock
 from disk import FaultyDisk
-from full_disk_test import SmallDisk
+from full_disk_test import SmallDisk, fill_up_shares
 from harness import processes
 from harness.curl import curl
 from harness.waiting import until
@@ -160,12 +160,14 @@ class Doctor(ClusterTest):
         until(node.leader_id, "the node leads")
         message = os.urandom(4 << 20)
 
-        def append() -> int:
-            return int(curl(node, "/v1/topics/flood/messages", "--data-binary", "@-", stdin=message).status)
+        def append(topic: str) -> int:
+            return int(curl(node, f"/v1/topics/{topic}/messages", "--data-binary", "@-", stdin=message).status)
+        until(lambda: append("flood") == 507, "the topic has used up its share")
+        self.see("share-used-up", "the topic flood holds")
         while node.status()["disk"]["free_for_messages_bytes"] > 20 << 20:
-            self.assertEqual(200, append())
+            self.assertEqual(200, append("other"))
         self.see("disk-filling", "flood grows fastest")
-        until(lambda: append() == 507, "the disk is full")
+        fill_up_shares(lambda topic: append(topic) == 200)
         self.ctl(self.see("disk-full", "flood grows fastest").replace("SIZE", "1M"))
         self.see_health()
 

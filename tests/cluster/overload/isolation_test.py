@@ -4,7 +4,7 @@ import subprocess
 import unittest
 
 from case import SANITIZED, ClusterTest, thorough
-from full_disk_test import SmallDisk
+from full_disk_test import SmallDisk, fill_up_shares
 from harness import packets
 from harness.cluster import Node
 from harness.curl import curl
@@ -46,8 +46,12 @@ class KeptSpace(ClusterTest):
         self.assertEqual(0, self.producer.produce("quiet", [b"pending"]))
         for node in self.cluster.nodes[2:]:
             node.kill()
-        until(lambda: append_to(leader, "flood") == "disk-full", "the disks are full")
+        self.flood(leader)
         return leader
+
+    def flood(self, leader: Node) -> None:
+        until(lambda: append_to(leader, "flood") == "disk-full", "the topic is refused")
+        fill_up_shares(lambda topic: append_to(leader, topic) == "")
 
     def go_on_and_get_out(self, leader: Node, puts: int) -> None:
         # The checkpoints of a store of this size once used up the kept space.
@@ -73,7 +77,7 @@ class KeptSpace(ClusterTest):
     @thorough("the simulator shows it: scenario one-full-disk")
     def test_messages_stop_at_the_smallest_of_similar_disks(self) -> None:
         leader = self.start("1g", "400m", "1g")
-        until(lambda: append_to(leader, "flood") == "disk-full", "the smallest disk is full")
+        self.flood(leader)
         leader.kill()
         self.assertEqual([True], call(self.cluster.wait_until_serving(), "PUT", "kv/key", "1"))
 

@@ -7,7 +7,7 @@ import signal
 
 from backup_test import BackupTest
 from case import OLD_PROGRAMS, programs, thorough, with_older_release
-from full_disk_test import LARGE, SMALL, SmallDisk
+from full_disk_test import LARGE, SMALL, SmallDisk, fill_up_shares
 from harness import network, packets
 from harness.waiting import until
 from kafka_test import FOR_EVER_MS, STORAGE_ERROR, one_part, part_in
@@ -248,6 +248,8 @@ class QueueWithoutSpace(FullDiskQueueTest):
         self.enable_dead_letters()
         self.produce(b"rejected")
         self.append_until_refused()
+        body = packets.pack([bytes(1_000_000)])
+        fill_up_shares(lambda topic: "code" not in self.node.ask({"type": "append-to", "log": topic, "count": 1}, body))
         self.assertEqual(0, worker.acknowledge(worker.take(1), REJECT))
         self.wait_for_start(1, worker)
         self.assertEqual(["rejected"], self.dead_letters())

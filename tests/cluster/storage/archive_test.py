@@ -5,7 +5,7 @@ import time
 
 from case import ClusterTest, thorough
 from compaction_test import AT_ONCE, configure
-from full_disk_test import SmallDisk
+from full_disk_test import SmallDisk, fill_up_shares
 from harness import processes
 from harness.cluster import Node
 from harness.waiting import until
@@ -164,7 +164,8 @@ class Archive(ClusterTest):
         self.fill(leader, 80)
         while append(leader, "metrics", bytes(MIB)):
             pass
-        call(leader, "PUT", "topics/metrics", '{"retention_ms": 1000}')
+        for topic in [*fill_up_shares(lambda topic: append(leader, topic, bytes(MIB))), "metrics"]:
+            call(leader, "PUT", f"topics/{topic}", '{"retention_ms": 1000}')
         for _ in range(300):
             until(lambda: append(self.cluster.wait_for_leader(), "metrics", bytes(MIB)), "a message is stored")
         for node in self.cluster.nodes:

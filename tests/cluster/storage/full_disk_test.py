@@ -54,6 +54,18 @@ class SmallDisk:
         subprocess.run(["umount", "--lazy", self.directory], check=False)
 
 
+def fill_up_shares(append):
+    """One topic cannot fill a disk (SH2), so new ones take what it has left. Returns their names.
+
+    `append(topic)` returns True if it has stored something."""
+    topics = []
+    while append(topic := f"rest-{len(topics)}"):
+        topics.append(topic)
+        while append(topic):
+            pass
+    return topics
+
+
 class FullDisk(ClusterTest):
     def setUp(self):
         if os.geteuid() != 0:

@@ -58,6 +58,16 @@ TEST_F(KafkaBackpressure, TheConnectionStaysWhileTheDiskIsFull) {
   EXPECT_TRUE(node_.topic.batches.empty());
 }
 
+TEST_F(KafkaBackpressure, TheConnectionStaysWhileATopicsShareIsUsedUp) {
+  node_.topic.lacks_share = true;
+  refuse_two_in_flight(ErrorCode::disk_full);
+  for (int count = 0; count < 2; ++count) {
+    send(produce_key, 4, produce(batch_of("a")));
+    EXPECT_EQ(receive_error(), Code::kafka_storage_error);
+  }
+  EXPECT_TRUE(node_.topic.batches.empty());
+}
+
 TEST_F(KafkaBackpressure, ABatchMayFollowOneThatItsClientGivesUp) {
   refuse_two_in_flight(ErrorCode::too_large);
   send(produce_key, 4, produce(batch_of("c")));

@@ -65,6 +65,7 @@ struct FakeLogs : service::IdleLogs {
     waiting.push_back(std::move(go_on));
   }
   bool is_out_of_space() const override { return is_full; }
+  bool refuses_share_of(TopicId) const override { return lacks_share; }
   void confirm(OnDone done) override { confirmations.emplace_back(service::from_packet(std::move(done))); }
   using IdleLogs::append;
   void append(RecordBatch batch, OnBatchAppended done) override {
@@ -94,6 +95,7 @@ struct FakeLogs : service::IdleLogs {
   std::optional<std::chrono::steady_clock::time_point> cut_off_since;
   bool has_capacity = true;
   bool is_full = false;
+  bool lacks_share = false;
   std::vector<std::weak_ptr<std::function<void()>>> watchers;
   std::vector<std::function<void()>> waiting;
   std::deque<service::Service::OnAnswered> confirmations;

@@ -138,6 +138,21 @@ TEST_F(Rules, OnlyTheLeaderCompacts) {
   EXPECT_EQ(found(), "compaction-overdue cluster");
 }
 
+TEST_F(Rules, AUsedUpShareNamesOnlyTheHoldersThatTheTokenMayKnow) {
+  using Of = UsedUpShare::Of;
+  facts.vitals.used_up_shares = {{Of::disk, "clicks", "clicks is large"},
+                                 {Of::disk, "orders", "orders is large"},
+                                 {Of::keys, "cache/", "cache/ is large"}};
+  EXPECT_EQ(found(), "share-used-up disk, share-used-up keys");
+  EXPECT_TRUE(first().is_critical);
+  EXPECT_EQ(first().summary, "member 1 refuses appends: clicks is large; orders is large");
+  log_in("billing append=orders");
+  EXPECT_EQ(found(), "share-used-up disk");
+  EXPECT_EQ(first().summary, "member 1 refuses appends: orders is large; the same goes for 1 more");
+  query.topic = "orders-archive";
+  EXPECT_EQ(found(), "");
+}
+
 TEST_F(Rules, AFillingDiskBlamesWhatTakesTheSpace) {
   facts.vitals.topics = {{.name = "debug", .live_bytes = 900}, {.name = "payments", .live_bytes = 1}};
   facts.vitals.fastest_topic = "payments";

@@ -232,6 +232,21 @@ TEST_F(OptionsTest, RetentionThatMakesNoSenseIsRefused) {
   EXPECT_THAT(bad({"--retain-age", "99999999999d"}), HasSubstr("more than 100 years"));
 }
 
+TEST_F(OptionsTest, PrefixLimitsAreSortedAndChecked) {
+  const auto limits = good({"--prefix-limit", "shop.=100G,ads-=1M", "--prefix-limit", "b=2K"}).prefix_limits;
+  ASSERT_EQ(limits.size(), 3U);
+  EXPECT_EQ(limits.front().prefix, "ads-");
+  EXPECT_EQ(limits.back().bytes, 100ULL << 30);
+  for (const char* value : {"shop.", "=1G", "shop.*=1G"})
+    EXPECT_THAT(bad({"--prefix-limit", value}), HasSubstr("write PREFIX=SIZE"));
+  EXPECT_THAT(bad({"--prefix-limit", "shop.=100"}), HasSubstr("--prefix-limit"));
+  EXPECT_THAT(bad({"--prefix-limit", "a=1G,a=2G"}), HasSubstr("has a limit already"));
+  std::string many = "a=1G";
+  for (std::size_t number = 0; number < prefix_limits_max; ++number)
+    many += "," + std::to_string(number) + "=1G";
+  EXPECT_THAT(bad({"--prefix-limit", many}), HasSubstr("at most 64"));
+}
+
 TEST_F(OptionsTest, WildcardNeedsAnAddressForTheOthers) {
   EXPECT_THAT(bad({"--bind", "0.0.0.0"}), HasSubstr("--advertise"));
   EXPECT_EQ(good({"--bind", "0.0.0.0", "--advertise", "owl"}).advertise, "owl:8001");
