@@ -15,7 +15,7 @@ add_library(simulation STATIC
   scenarios/sessions.cpp scenarios/large_commands.cpp world/session_clients.cpp
   checks/topic_model.cpp scenarios/topics.cpp world/topic_clients.cpp
   checks/archive_checks.cpp scenarios/retention.cpp world/archive_threads.cpp world/archives.cpp world/topic_load.cpp
-  scenarios/compaction.cpp checks/transaction_checks.cpp world/transaction_clients.cpp
+  scenarios/compaction.cpp scenarios/shares.cpp checks/transaction_checks.cpp world/transaction_clients.cpp
   generators/load.cpp scenarios/bad_days.cpp scenarios/degraded.cpp scenarios/load_stage.cpp world/bandwidth.cpp
   checks/model_steps.cpp child.cpp job.cpp plan.cpp shrink.cpp)
 target_include_directories(simulation PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})

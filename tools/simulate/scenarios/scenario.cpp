@@ -11,7 +11,8 @@ const std::vector<Scenario>& all_scenarios() {
           read_scenarios(),      hand_over_scenarios(),     room_scenarios(),       rule_scenarios(),
           recovery_scenarios(),  store_scenarios(),         session_scenarios(),    old_copy_scenarios(),
           link_scenarios(),      large_command_scenarios(), named_log_scenarios(),  retention_scenarios(),
-          isolation_scenarios(), bad_day_scenarios(),       degraded_scenarios(),   compaction_scenarios()}) {
+          isolation_scenarios(), bad_day_scenarios(),       degraded_scenarios(),   compaction_scenarios(),
+          share_scenarios()}) {
       together.insert(together.end(), part.begin(), part.end());
     }
     return together;

@@ -40,6 +40,7 @@ std::vector<Scenario> retention_scenarios();
 std::vector<Scenario> room_scenarios();
 std::vector<Scenario> rule_scenarios();
 std::vector<Scenario> session_scenarios();
+std::vector<Scenario> share_scenarios();
 std::vector<Scenario> large_command_scenarios();
 std::vector<Scenario> named_log_scenarios();
 std::vector<Scenario> snapshot_scenarios();

@@ -156,6 +156,7 @@ replication::Options Cluster::options_of(const Machine& machine) const {
   options.small_entry = shape.small_entry;
   options.waiting_commands_bytes_max = shape.waiting_commands_bytes_max;
   options.store_bytes_max = shape.store_bytes_max;
+  options.prefix_limits = shape.prefix_limits;
   // A node's segments hold the largest entry many times over. After a long pause a batch could be larger than these small ones.
   if (shape.segment_bytes > 0) options.batch_bytes_max = shape.segment_bytes / 2;
   options.has_archive = machine.bytes && machine.bytes->manifest();

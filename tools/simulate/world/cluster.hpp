@@ -69,6 +69,7 @@ struct Shape {
   state::ProducerLimits producer_limits;         // of the replicated table; the same at all nodes
   state::HistoryLimits history{.recent_ms = 0};  // of the store
   std::uint64_t store_bytes_max = std::uint64_t{64} << 20;
+  std::vector<PrefixLimit> prefix_limits;
   Cost small_entry = replication::Options{}.small_entry;
   std::uint64_t waiting_commands_bytes_max = replication::Options{}.waiting_commands_bytes_max;
   std::uint64_t segment_bytes = 0;  // of logs in the real format (ByteDisk); 0: disks without bytes
