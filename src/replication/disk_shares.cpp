@@ -9,8 +9,10 @@
 namespace bellwether::replication {
 namespace {
 
-// A packed file ends with the entry that makes it full, so the oldest file may be this much larger than the others.
-constexpr std::uint64_t file_overrun_bytes = 16 * limits::mib;
+// At worst a retention by size keeps this much more. It does not count a packed file that overlaps the oldest segment, and a
+// file ends only with the entry that makes it full.
+constexpr std::uint64_t worst_retention_excess_bytes =
+    2 * DiskShares::retention_excess_bytes + 16 * limits::mib;
 
 std::uint64_t disk_bytes_to_leave(std::uint64_t live_bytes) {
   const bool is_large = live_bytes > DiskShares::large_topic_bytes;
@@ -153,11 +155,11 @@ bool DiskShares::lacks_share(TopicId topic, const Holder& holder, std::uint64_t 
 // Retention by size deletes only when the topic grows. A topic that was refused just below that size would be refused for
 // good, although it would never have filled the disk (SH4).
 bool DiskShares::is_bounded_by_retention(TopicId topic, const Holder& holder, std::uint64_t bytes) const {
-  const std::uint64_t growth_max = left_after(free_bytes(), left_at_retention_bytes);
+  if (free_bytes() < bytes + left_at_retention_bytes) return false;
   const auto stops_in_time = [&](__uint128_t retain_bytes, std::uint64_t counted_bytes) {
-    const __uint128_t peak_bytes = retain_bytes + retention_excess_bytes;
-    const __uint128_t growth = peak_bytes > counted_bytes ? peak_bytes - counted_bytes : 0;
-    return counted_bytes < peak_bytes + file_overrun_bytes && growth + bytes <= growth_max;
+    const bool fits = retain_bytes + retention_excess_bytes + left_at_retention_bytes <=
+                      __uint128_t{counted_bytes} + free_bytes();
+    return fits && counted_bytes + bytes <= retain_bytes + worst_retention_excess_bytes;
   };
   const state::Topic& known = *topics_().find(topic);
   if (known.policy.deletes && known.policy.retain_bytes &&

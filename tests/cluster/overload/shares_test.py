@@ -215,10 +215,18 @@ class DiskShares(Teams):
             until(append, "a trim has made space")
 
     @thorough("the simulator shows it: scenario at-retention")
-    def test_a_topic_whose_retention_just_fits_keeps_flowing(self) -> None:
-        # Messages may take 320 MiB, and the topic's share is 256 MiB.
+    def test_a_topic_passes_its_share_on_the_way_to_its_retention(self) -> None:
+        # Messages may take 320 MiB, the topic's share is 256 MiB, and the first trim comes at 293 MiB or later.
         node = self.start(disk="640m")
         self.assertEqual(0, self.cluster.ctl("topic", "clicks", "--retention-bytes", "230M").returncode)
+        for _ in range(290):
+            self.assertEqual(200, self.post(node, self.tracking, "clicks", bytes(MIB))[0])
+        self.assertEqual(200, self.post(node, self.billing, "orders")[0])
+
+    @thorough("it writes 450 MiB")
+    def test_a_topic_at_its_retention_keeps_flowing(self) -> None:
+        node = self.start(disk="640m")
+        self.assertEqual(0, self.cluster.ctl("topic", "clicks", "--retention-bytes", "160M").returncode)
         self.keeps_flowing(node)
 
     @thorough("it writes 450 MiB")

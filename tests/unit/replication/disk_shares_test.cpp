@@ -141,6 +141,13 @@ TEST_F(Shares, ARetentionBySizeCountsForEachPartitionAndWithoutHeaders) {
   EXPECT_EQ(refusal(metrics), "");
 }
 
+TEST_F(Shares, ATopicAtItsRetentionStillLeaves16Mib) {
+  const TopicId metrics =
+      hold("metrics", 2'083 * mib, "retention.bytes=" + std::to_string(2'000 * mib) + "\n");
+  EXPECT_EQ(refusal(metrics, mib), "");
+  EXPECT_NE(refusal(metrics, mib + 1), "");
+}
+
 TEST_F(Shares, TheNodesRetentionSparesTheTopicsThatItBounds) {
   retain_bytes = 1'000 * mib;
   const TopicId users = hold("users", 1'010 * mib, "cleanup.policy=compact\n");

@@ -195,18 +195,21 @@ void a_leader_with_a_small_disk_fills_it_and_hands_over(const Life& life) {
 // Retention by size deletes only when the topic grows, so the topic would be refused for good.
 void a_topic_reaches_the_size_of_its_retention(const Life& life) {
   ShareStage stage(life);
-  stage.create("metrics", "retention.bytes=" + std::to_string(largest_share) + "\n");
-  stage.let_hold("metrics", largest_share + 60 * mib);
-  stage.expect(is_stored(stage.append("metrics")), "a topic whose retention fits the disk goes on");
-  stage.let_hold("metrics", largest_share + 65 * mib);
-  stage.expect(is_stored(stage.append("metrics")), "its oldest file may be a little larger than usual");
-  stage.let_hold("metrics", largest_share + 81 * mib);
-  stage.expect(stage.is_refused("metrics"), "it waits if its trims are late");
-  stage.change({.action = ChangeTopicRequest::Action::set,
-                .log = "metrics",
-                .config_edits = "retention.bytes=" + std::to_string(disk_for_messages) + "\n"});
-  stage.let_hold("metrics", largest_share);
-  stage.expect(stage.is_refused("metrics"), "a retention that does not fit spares no topic");
+  stage.create("metrics");
+  const auto is_refused_at = [&stage](std::uint64_t retain_bytes, std::uint64_t live_bytes) {
+    stage.change({.action = ChangeTopicRequest::Action::set,
+                  .log = "metrics",
+                  .config_edits = "retention.bytes=" + std::to_string(retain_bytes) + "\n"});
+    stage.let_hold("metrics", live_bytes);
+    return stage.is_refused("metrics");
+  };
+  stage.expect(!is_refused_at(largest_share, largest_share + 60 * mib),
+               "a topic whose retention fits the disk goes on");
+  stage.expect(!is_refused_at(largest_share - 100 * mib, largest_share + 30 * mib),
+               "its retention may keep two files more than it is set to");
+  stage.expect(is_refused_at(largest_share - 200 * mib, largest_share), "it waits if its trims are late");
+  stage.expect(is_refused_at(disk_for_messages - 60 * mib, largest_share),
+               "a retention that does not fit spares no topic");
 }
 
 // The checkers verify that nothing refused is stored, and that nothing acknowledged is lost.
