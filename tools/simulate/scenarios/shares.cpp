@@ -232,8 +232,9 @@ void a_flood_with_failovers_stops_no_small_topic(const Life& life) {
       stage.cluster.run_for(units(random.between(0, 10)));
       stage.fail_over();
       stage.cluster.start(former);
-      stage.survey(former);
       stage.leader = stage.steady_leader(12);
+      // Right after its start the member may not know the topic, to which the survey adds the chosen size.
+      stage.survey(former);
     }
     if (random.chance(0.3)) stage.survey(stage.cluster.pick_serving());
     stage.expect(is_stored(stage.append(random.chance(0.5) ? "orders" : "team-" + std::to_string(step))),
