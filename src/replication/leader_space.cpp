@@ -54,8 +54,9 @@ bool Leader::has_majority_with_plenty() const {
 bool Leader::refuse_for_share(RequestId request, const Group& group, const AppendTerms& terms) {
   const TopicId topic = core_.log.tail_state().logs().find(group.part)->topic_id;
   auto cause = shares_.refuse(topic, group.bytes, terms.is_dead_letter);
-  if (cause) core_.refuse(request, ErrorCode::disk_full, *std::move(cause));
-  return cause.has_value();
+  if (!cause) return false;
+  core_.refuse(request, ErrorCode::disk_full, *std::move(cause));
+  return true;
 }
 
 bool Leader::has_room_for_messages() const {
