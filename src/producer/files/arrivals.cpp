@@ -309,6 +309,7 @@ bool Arrivals::judge(Log& log, Arrival& arrival, Scope scope, Need need) {
   if (verdict.kind == Kind::wait) {
     Undecided& file = leave_undecided(log, seen, info);
     file.may_have_rotated = facts->may_have_rotated;
+    file.follows_log = facts->follows_log;
     return true;
   }
   log.undecided.erase(seen.info.id);

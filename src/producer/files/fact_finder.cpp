@@ -213,6 +213,7 @@ Result<Facts> FactFinder::facts_of(Log& log, Arrival& arrival, const Candidate& 
   if (undecided != log.undecided.end() && undecided->second.info.born_ns == seen.info.born_ns) {
     const Undecided& file = undecided->second;
     facts.may_have_rotated = file.may_have_rotated.value_or(facts.may_have_rotated);
+    facts.follows_log = facts.follows_log || (file.follows_log && !log.listing.current);
     facts.waiting_for = look_.now - file.since;
     if (file.info == seen.info) facts.quiet_for = look_.now - file.unchanged_since;
   }

@@ -144,6 +144,8 @@ struct Undecided {
   TimePoint unchanged_since;
   // This is Facts::may_have_rotated of the look that first left the file undecided.
   std::optional<bool> may_have_rotated{};
+  // The file followed its log when it began to wait. The files before it may have gone since.
+  bool follows_log = false;
   bool is_unreadable = false;
   // This is the number of the last look that has left the file undecided.
   std::uint64_t judged_in = 0;
