@@ -362,18 +362,29 @@ std::uint64_t first_seed_of_landing() {
   return landing * 100'000 + 1;
 }
 
+void play(std::uint64_t seed) {
+  SCOPED_TRACE("BELLWETHER_SEED=" + std::to_string(seed));
+  History history(seed);
+  history.run(150);
+  if (!testing::Test::HasFatalFailure()) history.check();
+}
+
+// Each of these histories has a race that fewer than one in 10,000 have. A change of the generator gives them others.
+TEST(ShippingOfFiles, SurvivesRareRaces) {
+  for (const std::uint64_t seed :
+       {9002313U,  9100585U,  10019110U, 10020292U, 10024485U, 10024673U, 10028181U, 10037292U, 10047830U,
+        10064016U, 10071998U, 10089923U, 10090540U, 10098013U, 10106515U, 10110028U, 10214624U, 10225984U,
+        10226884U, 10237716U, 10246802U, 10249533U, 10263181U, 10319995U, 10330853U, 10332851U, 10341414U,
+        10342166U, 10411585U, 10424836U, 10437534U, 10443483U, 10533702U})
+    ASSERT_NO_FATAL_FAILURE(play(seed));
+}
+
 TEST(ShippingOfFiles, StoresEachLineOnceOrNamesItsFile) {
   // BELLWETHER_SEED is the first seed, and BELLWETHER_SEEDS is the number of histories.
   const std::optional<std::uint64_t> first = number_from("BELLWETHER_SEED");
   const std::uint64_t count = number_from("BELLWETHER_SEEDS").value_or(first ? 1 : 100);
   const std::uint64_t begin = first.value_or(first_seed_of_landing());
-  for (std::uint64_t seed = begin; seed < begin + count; ++seed) {
-    SCOPED_TRACE("BELLWETHER_SEED=" + std::to_string(seed));
-    History history(seed);
-    history.run(150);
-    if (!testing::Test::HasFatalFailure()) history.check();
-    if (testing::Test::HasFatalFailure()) return;
-  }
+  for (std::uint64_t seed = begin; seed < begin + count; ++seed) ASSERT_NO_FATAL_FAILURE(play(seed));
 }
 
 }  // namespace
