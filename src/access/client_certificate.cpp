@@ -51,8 +51,8 @@ Result<std::string> make_client_certificate(const Keys& keys, std::string_view t
     return failure(
         std::errc::invalid_argument,
         "a certificate is for syslog and for clients of Kafka and etcd: it needs append, monitor, view, "
-        "read, "
-        "get or put, and may have group, manage or operate beside these; other programs log in with a token");
+        "read, get or put, and may have group, manage or operate beside these; other programs log in with a "
+        "token");
   const PrivateKey key = new_node_key();
   const Certificate certificate =
       certificate_of_client(*key, uri_of(text), keys.client_authority(), grant->ends_ms());
