@@ -30,12 +30,15 @@ bool is_twin(const FileRecord& record, const StoredFile& file) {
          file.modified_ns() - record.modified_ns < std::chrono::nanoseconds(complete_after).count();
 }
 
-// No rotation renames a dated file again, so a longer file of another name just has the same header.
-bool has_other_date(const FileRecord& record, const StoredFile& file) {
+// A later rotation changes a file's number, but neither its date nor the rest of its name. Returns true if the record's
+// rotated file cannot have got this file's name.
+bool is_of_other_series(const FileRecord& record, const StoredFile& file) {
   const std::string name = name_of(record.path);
   const std::string other = name_of(file.plain_path());
-  return is_dated(name, name_of(record.log)) && other != name &&
-         !std::ranges::contains(names_before_rotation(other), name);
+  if (record.path == record.log || names_before_rotation(name).empty() || other == name ||
+      std::ranges::contains(names_before_rotation(other), name))
+    return false;
+  return is_dated(name, name_of(record.log)) || !differ_in_digits(name, other);
 }
 
 }  // namespace
@@ -252,7 +255,7 @@ RotationSearch::Entry* RotationSearch::find_file_of(const Followed& lost) {
     };
     const bool is_longer = entry.file.whole().place > seen.place;
     if (is_longer &&
-        (has_other_date(record, entry.file) || std::ranges::any_of(all_records(), has_shipped_it)))
+        (is_of_other_series(record, entry.file) || std::ranges::any_of(all_records(), has_shipped_it)))
       continue;
     if (is_longer && !had_name && is_of_other_log(entry.file.plain_path())) continue;
     // An empty record fits every file, so the file must also pass for a later rotation.
