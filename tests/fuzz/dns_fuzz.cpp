@@ -21,7 +21,7 @@ void add(service::FakeNode& node, const std::string& name, const std::string& ad
   service.id = name + address;
   service.address = address;
   service.tags = {"v1.2", address};
-  catalog::Registry(node).add(service, {}, {}, {}, {}, service::own_work, [](const auto&) {});
+  catalog::Registry(node).add(service, {}, {}, {}, {}, service::Actor(), [](const auto&) {});
 }
 
 state::Store usual_services() {
