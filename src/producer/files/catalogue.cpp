@@ -56,7 +56,11 @@ void Catalogue::look(TimePoint now, std::set<std::uint32_t> awaited) {
   table_.begin_look(std::move(awaited));
   archives_.begin_look();
   has_files_.clear();
-  for (const std::string& path : lister_.find_new_logs(table_.logs())) lister_.add_log(table_.logs(), path);
+  for (const std::string& path : lister_.find_new_logs(table_.logs())) {
+    Log& log = lister_.add_log(table_.logs(), path);
+    // A log that returns is no new one, so the rotations beside it may be missed ones.
+    log.was_looked_at = log.was_looked_at || !table_.former().of_log(path).empty();
+  }
   std::vector<Log*> unsettled = all_logs();
   for (int round = 0; round < rounds_max && !unsettled.empty(); ++round)
     unsettled = arrivals_.settle(examine_until_steady(std::move(unsettled)));

@@ -134,10 +134,13 @@ void FileTable::retire(Followed& each, Fate fate) {
   drop(each);
   FileRecord& record = each.record;
   if (fate == Fate::deleted) {
-    // The fingerprints serve only to recognize a copy beside the log.
+    // The record serves only to recognize a copy. Recovery searches for copies if the log has any other record.
     const Log& log = logs_.at(record.log);
+    const bool has_other_record =
+        !former_.of_log(log.path).empty() ||
+        std::ranges::any_of(log.files, [](const auto& other) { return !other->is_gone; });
     const bool has_files =
-        log.listing.current || !log.listing.rotated.empty() ||
+        has_other_record || log.listing.current || !log.listing.rotated.empty() ||
         archives_.find(record.path == log.path ? log.resolved : record.path) != Facts::Archive::none;
     record.id = {};
     if (record.content.place == 0 || !has_files) return;

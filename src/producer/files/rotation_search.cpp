@@ -21,15 +21,6 @@ bool is_same_inode(const FileRecord& record, const FileInfo& info) {
   return compare_inodes(record, info) == Inode::same;
 }
 
-// A nightly job may write the same few lines each night, so a short file must also be of the same time.
-bool is_twin(const FileRecord& record, const StoredFile& file) {
-  const Content seen = record.seen();
-  if (seen.place != file.whole().place || !has_head(file.beginning(), seen.head)) return false;
-  if (seen.tail.bytes > 0 && seen.tail != file.whole().tail) return false;
-  return seen.place >= head_bytes_max || record.modified_ns == 0 ||
-         file.modified_ns() - record.modified_ns < std::chrono::nanoseconds(complete_after).count();
-}
-
 // A later rotation changes a file's number, but neither its date nor the rest of its name. Returns true if the record's
 // rotated file cannot have got this file's name.
 bool is_of_other_series(const FileRecord& record, const StoredFile& file) {
@@ -188,10 +179,10 @@ bool RotationSearch::is_current(const std::vector<std::string>& paths) {
 
 // ---- reading
 
-// logback renames the log to a temporary name, and compresses it from there. That file is still open.
-bool RotationSearch::may_be_in_progress(const Entry& entry) const {
+// The archive of a file that is still open is not needed. logback may not have finished it, or only root may read it.
+bool RotationSearch::may_be_of_open_file(const Entry& entry) const {
   return std::ranges::any_of(log_.files, [&](const auto& each) {
-    return each->file && !each->gzip && !each->is_listed && !each->is_gone && !each->file->is_deleted() &&
+    return each->file && !each->gzip && !each->is_listed && !each->is_gone &&
            each->info.modified_ns <= entry.file.info().modified_ns;
   });
 }
@@ -201,7 +192,7 @@ bool RotationSearch::succeeds(Entry& entry, const Result<void>& result) {
   entry.is_taken = true;
   if (is_missing(result.error())) {
     has_met_change_ = true;
-  } else if (entry.is_rotation && !may_be_in_progress(entry)) {
+  } else if (entry.is_rotation && !may_be_of_open_file(entry)) {
     unreadable_.push_back({entry.file.path(), result.error()});
   }
   return false;
@@ -251,7 +242,7 @@ RotationSearch::Entry* RotationSearch::find_file_of(const Followed& lost) {
     const std::int64_t since_ns = has_time ? record.modified_ns : static_cast<std::int64_t>(record.born_ns);
     if (!is_written_since(entry, since_ns) || !has(entry, seen) || !has(entry, record.content)) continue;
     const auto has_shipped_it = [&](const FileRecord* other) {
-      return !other->is_ignored && is_twin(*other, entry.file);
+      return !other->is_ignored && is_twin(*other, entry);
     };
     const bool is_longer = entry.file.whole().place > seen.place;
     if (is_longer &&
@@ -367,6 +358,22 @@ bool RotationSearch::is_named_as_older(const Entry& entry, std::int64_t since_ns
   return has_lower && (has_higher || counts_down || name == entry.file.path());
 }
 
+// Returns true if the file is the record's. A nightly job may write the same few lines each night, so a short file that
+// is much newer than the record counts only if no earlier file stands for the record.
+bool RotationSearch::is_twin(const FileRecord& record, const Entry& entry) {
+  const Content seen = record.seen();
+  const StoredFile& file = entry.file;
+  if (seen.place != file.whole().place || !has_head(file.beginning(), seen.head)) return false;
+  if (seen.tail.bytes > 0 && seen.tail != file.whole().tail) return false;
+  if (seen.place >= head_bytes_max || record.modified_ns == 0 ||
+      file.modified_ns() - record.modified_ns < std::chrono::nanoseconds(complete_after).count())
+    return true;
+  return std::ranges::none_of(entries_, [&](Entry& other) {
+    return &other < &entry && other.is_rotation && is_written_since(other, record.modified_ns) &&
+           has(other, seen) && other.file.whole() == file.whole();
+  });
+}
+
 // Returns true if the file's lines were shipped or skipped, or will be shipped from another file.
 // A file that was skipped as a copy of `lost` does not count.
 bool RotationSearch::is_known(Entry& entry, const FileRecord* lost) {
@@ -376,7 +383,7 @@ bool RotationSearch::is_known(Entry& entry, const FileRecord* lost) {
     return each->examined == file.whole() && each->is_listed;
   };
   const auto is_its_twin = [&](const FileRecord* record) {
-    if (!is_twin(*record, file) || (lost != nullptr && record->copy_of == lost->key)) return false;
+    if (!is_twin(*record, entry) || (lost != nullptr && record->copy_of == lost->key)) return false;
     // A skipped copy has lines to ship if its original was truncated before the producer had seen them.
     const auto lacks_its_lines = [&](const FileRecord* original) {
       return original->key == record->copy_of && original->seen().place < file.whole().place;

@@ -66,7 +66,7 @@ class RotationSearch {
   void list();
   bool is_in_own_folder(const Entry& entry) const;
   bool is_of_other_log(const std::string& plain_path) const;
-  bool may_be_in_progress(const Entry& entry) const;
+  bool may_be_of_open_file(const Entry& entry) const;
   bool succeeds(Entry& entry, const Result<void>& result);
   bool has(Entry& entry, const Content& content);
   bool is_written_since(Entry& entry, std::int64_t time_ns);
@@ -76,6 +76,7 @@ class RotationSearch {
   Entry* find_longest_version(Entry* entry);
   void find_later_rotations(std::int64_t since_ns);
   bool is_named_as_older(const Entry& entry, std::int64_t since_ns) const;
+  bool is_twin(const FileRecord& record, const Entry& entry);
   bool is_known(Entry& entry, const FileRecord* lost = nullptr);
   bool is_in(const Seen& seen, const StoredFile& file);
   bool is_in_listed_rotation(const StoredFile& file);

@@ -20,7 +20,8 @@ using Fate = Generation::Line::Fate;
 
 class History {
  public:
-  explicit History(std::uint64_t seed) : world_{shipping_.files, std::mt19937_64(seed)} {
+  History(std::uint64_t seed, bool may_omit_create) : world_{shipping_.files, std::mt19937_64(seed)} {
+    world_.may_omit_create = may_omit_create;
     set_up_shipper();
     add_loggers();
     make_old_files();
@@ -35,7 +36,7 @@ class History {
 
   void run(int steps) {
     for (int step = 0; step < steps && !shipping_.error; ++step) one_step();
-    for (Logger& logger : loggers_) logger.finish(), logger.end_line();
+    for (Logger& logger : loggers_) logger.finish(), logger.end_line(), logger.return_if_missing();
     shipping_.calls_until_kill.reset();
     shipping_.is_disk_full = false;
     for (int idle = 0, turns = 0; idle < 6 && !shipping_.error; ++turns) {
@@ -362,9 +363,9 @@ std::uint64_t first_seed_of_landing() {
   return landing * 100'000 + 1;
 }
 
-void play(std::uint64_t seed) {
+void play(std::uint64_t seed, bool may_omit_create = true) {
   SCOPED_TRACE("BELLWETHER_SEED=" + std::to_string(seed));
-  History history(seed);
+  History history(seed, may_omit_create);
   history.run(150);
   if (!testing::Test::HasFatalFailure()) history.check();
 }
@@ -375,8 +376,8 @@ TEST(ShippingOfFiles, SurvivesRareRaces) {
        {9002313U,  9100585U,  10019110U, 10020292U, 10024485U, 10024673U, 10028181U, 10037292U, 10047830U,
         10064016U, 10071998U, 10089923U, 10090540U, 10098013U, 10106515U, 10110028U, 10214624U, 10225984U,
         10226884U, 10237716U, 10246802U, 10249533U, 10263181U, 10319995U, 10330853U, 10332851U, 10341414U,
-        10342166U, 10411585U, 10424836U, 10437534U, 10443483U, 10533702U})
-    ASSERT_NO_FATAL_FAILURE(play(seed));
+        10342166U, 10411585U, 10424836U, 10437534U, 10443483U, 10533702U, 10635354U})
+    ASSERT_NO_FATAL_FAILURE(play(seed, /*may_omit_create=*/false));
 }
 
 TEST(ShippingOfFiles, StoresEachLineOnceOrNamesItsFile) {

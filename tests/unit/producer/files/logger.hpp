@@ -30,6 +30,8 @@ struct World {
   int started_at = 0;
   // If this is false, each line stays in some file.
   bool may_destroy = true;
+  // If this is false, `compress` and `olddir` always come with `create`.
+  bool may_omit_create = true;
   std::string told{};
 
   int pick(int below) { return static_cast<int>(random() % static_cast<std::uint64_t>(below)); }
@@ -126,6 +128,11 @@ class Logger {
   }
   void end_line() {
     if (std::exchange(is_inside_line_, false)) files().append(generations.back().path, "\n");
+  }
+
+  // A file that has come and gone while its log was missing is searched for when the log returns.
+  void return_if_missing() {
+    if ((compresses || has_olddir) && style == Style::create && !files().exists(path)) open();
   }
 
   // ---- These begin a piece of work, unless the shipper could not tell it from another one (docs/internals/producer.md).
@@ -339,7 +346,8 @@ class Logger {
   void rename_and_create(const std::string& name) {
     Generation* old = &generations.back();
     later("rename " + path, [=, this] { move(*old, style == Style::create ? name : path + ".tmp"); });
-    if (style == Style::renamecopy || compresses || has_olddir || world_.one_in(2))
+    const bool must_create = !world_.may_omit_create && (compresses || has_olddir);
+    if (style == Style::renamecopy || must_create || world_.one_in(2))
       later("create " + path, [this] { files().create(path); });
     later("reopen " + path, [this] { close(), world_.one_in(2) ? (void)open() : void(); });
     if (style == Style::create) return;

@@ -138,6 +138,41 @@ TEST_F(StoredRotations, ThatAreDamagedAreReported) {
   EXPECT_THAT(shipping.said, testing::Contains(HasSubstr("app.log.1.gz may have lines of /log/app.log")));
 }
 
+// Without `create`, the log is missing until its logger writes again.
+TEST_F(StoredRotations, AreNotShippedAgainWhenTheLogReturnsLate) {
+  write(app, "one\n");
+  compress_to(app + "-20270101.gz");
+  for (const std::string day : {"2", "3"}) {
+    write(app, day + "\n");
+    compress_to(app + "-2027010" + day + ".gz");
+    files.remove(app);
+    ship();
+  }
+  write(app, "four\n");
+  EXPECT_THAT(shipping.log, ElementsAre("one", "2", "3", "four"));
+}
+
+// Log4j's archive gets the time of the rotation, which for a quiet log is long after its last line.
+TEST_F(StoredRotations, ThatAreShortAreKnownOnceWhateverTheirTime) {
+  constexpr std::int64_t day_ns = 86'400'000'000'000;
+  const auto archive = [&](int day) {
+    const std::string name = app + "-2027010" + std::to_string(day) + ".gz";
+    files.append(name, gzipped("done\n"));
+    files.modified_ns(name) = day * day_ns;
+  };
+  write(app, "done\n");
+  files.create(app);
+  ship();
+  archive(1);
+  write(app, "one\n");
+  EXPECT_THAT(shipping.log, ElementsAre("done", "one"));
+  shipping.kill();
+  compress_to(app + "-20270102.gz");
+  archive(3);
+  ship();
+  EXPECT_THAT(shipping.log, ElementsAre("done", "one", "done"));
+}
+
 // logback compresses from a temporary name while the producer runs.
 TEST_F(StoredRotations, ThatAreStillWrittenFromAnOpenFileAreNotReported) {
   write(app, "one\n");
