@@ -73,6 +73,7 @@ class History {
     options.limits.group_bytes = world_.one_in(3) ? 64 : 200;
     options.files.patterns = {"/log/app.log", "/log/w*.log", "/log/job-*.log", "/log/up*"};
     if (world_.one_in(4)) options.files.patterns.push_back("/log/web.log.*[0-9]");
+    world_.patterns = options.files.patterns;
     options.files.from_end = world_.one_in(6);
     options.files.debug = [this](const std::string& text) { world_.told += "     " + text + "\n"; };
     options.has_name = world_.one_in(3);

@@ -15,6 +15,7 @@
 #include "gzipped.hpp"
 #include "memory_files.hpp"
 #include "producer/files/content.hpp"
+#include "producer/files/lister.hpp"
 #include "producer/files/rotated_names.hpp"
 
 namespace bellwether::producer::files {
@@ -30,8 +31,9 @@ struct World {
   int started_at = 0;
   // If this is false, each line stays in some file.
   bool may_destroy = true;
-  // If this is false, `compress` and `olddir` always come with `create`.
+  // If this is false, `compress` always comes with `create`.
   bool may_omit_create = true;
+  std::vector<std::string> patterns{};
   std::string told{};
 
   int pick(int below) { return static_cast<int>(random() % static_cast<std::uint64_t>(below)); }
@@ -132,7 +134,7 @@ class Logger {
 
   // A file that has come and gone while its log was missing is searched for when the log returns.
   void return_if_missing() {
-    if ((compresses || has_olddir) && style == Style::create && !files().exists(path)) open();
+    if (compresses && style == Style::create && !files().exists(path)) open();
   }
 
   // ---- These begin a piece of work, unless the shipper could not tell it from another one (docs/internals/producer.md).
@@ -182,11 +184,11 @@ class Logger {
   void edit() {
     Generation* file = any(false);
     if (is_busy() || file == nullptr || !world_.may_destroy || !may_edit() || renames_nothing()) return;
-    if (file->lines.empty() || !is_anchored() || has_olddir || (compresses && !header.empty())) return;
+    if (file->lines.empty() || !is_anchored() || has_olddir) return;
+    if ((compresses || style == Style::renamecopy) && !header.empty()) return;
     const std::string line = file->lines[world_.pick(static_cast<int>(file->lines.size()))].text + "\n";
     std::string text = files().text(file->path);
     if (const auto at = text.find(line); at != std::string::npos) text.erase(at, line.size());
-    if (style == Style::renamecopy && !header.empty() && text == header) return;
     file->was_rewritten = is_editing_ = true;
     needs_anchor_ = true;
     later("write the edited " + file->path, [=, this] { files().append(file->path + "~sed", text); });
@@ -346,7 +348,9 @@ class Logger {
   void rename_and_create(const std::string& name) {
     Generation* old = &generations.back();
     later("rename " + path, [=, this] { move(*old, style == Style::create ? name : path + ".tmp"); });
-    const bool must_create = !world_.may_omit_create && (compresses || has_olddir);
+    // A matching name is taken for a log of its own while its log has no file in sight.
+    const bool must_create =
+        has_olddir || (compresses && (!world_.may_omit_create || is_named_by(world_.patterns, name)));
     if (style == Style::renamecopy || must_create || world_.one_in(2))
       later("create " + path, [this] { files().create(path); });
     later("reopen " + path, [this] { close(), world_.one_in(2) ? (void)open() : void(); });
