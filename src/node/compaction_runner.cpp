@@ -105,6 +105,8 @@ class CompactionRunner::Impl : public std::enable_shared_from_this<Impl> {
   const std::function<bool()> is_a_disk_filling_;
   // The last look has got this result from that function.
   bool is_filling_ = false;
+  // The last look has found a topic that is refused for its share of the disk.
+  bool is_disk_share_used_up_ = false;
   const StepName name_{"compaction"};
   asio::steady_timer timer_;
   std::unordered_set<TopicId> compacted_;
@@ -187,9 +189,11 @@ PurgeAnswer CompactionRunner::Impl::purge(Index index) {
 
 compaction::Urgency CompactionRunner::Impl::urgency_of(PartitionId id) const {
   if (purge_ends_.contains(id)) return compaction::Urgency::purge;
-  // A refused topic cannot grow until a usual pass is due, so it would stay refused for days (SH4).
+  // A refused topic cannot grow until a usual pass is due, so it would stay refused for days (SH4). The space
+  // that it lacks on the disk may be held by any compacted topic.
   const state::Partition* partition = topics_.logs().find(id);
-  if (topics_.is_out_of_space() || (partition != nullptr && topics_.refuses_share_of(partition->topic_id)))
+  if (topics_.is_out_of_space() || is_disk_share_used_up_ ||
+      (partition != nullptr && topics_.refuses_share_of(partition->topic_id)))
     return compaction::Urgency::full_disk;
   return is_filling_ ? compaction::Urgency::last_space : compaction::Urgency::usual;
 }
@@ -217,6 +221,8 @@ void CompactionRunner::Impl::look() {
   }
   ballot_ = replica().promised();
   is_filling_ = is_a_disk_filling_();
+  is_disk_share_used_up_ =
+      std::ranges::contains(replica().used_up_shares(), UsedUpShare::Of::disk, &UsedUpShare::of);
   std::map<PartitionId, Offset> ends;
   Searches searches;
   for (const state::Partition* partition : choose_partitions()) {

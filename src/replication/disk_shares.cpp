@@ -156,16 +156,21 @@ bool DiskShares::lacks_share(TopicId topic, const Holder& holder, std::uint64_t 
 // good, although it would never have filled the disk (SH4).
 bool DiskShares::is_bounded_by_retention(TopicId topic, const Holder& holder, std::uint64_t bytes) const {
   if (free_bytes() < bytes + left_at_retention_bytes) return false;
+  // The excess is not known beforehand, because topics share files. So the configured size alone has to fit.
   const auto stops_in_time = [&](__uint128_t retain_bytes, std::uint64_t counted_bytes) {
-    const bool fits = retain_bytes + retention_excess_bytes + left_at_retention_bytes <=
-                      __uint128_t{counted_bytes} + free_bytes();
+    const bool fits = retain_bytes + left_at_retention_bytes <= __uint128_t{counted_bytes} + free_bytes();
     return fits && counted_bytes + bytes <= retain_bytes + worst_retention_excess_bytes;
   };
-  const state::Topic& known = *topics_().find(topic);
-  if (known.policy.deletes && known.policy.retain_bytes &&
-      stops_in_time(__uint128_t{*known.policy.retain_bytes} * known.partitions.size(),
-                    left_after(holder.live_bytes, holder.header_bytes)))
-    return true;
+  const state::Topics& topics = topics_();
+  const state::Topic& known = *topics.find(topic);
+  if (known.policy.deletes && known.policy.retain_bytes) {
+    // A producer with one key, or with none, may leave partitions empty.
+    const auto is_used = [&topics](PartitionId id) { return topics.find(id)->bytes > 0; };
+    const auto used = static_cast<std::size_t>(std::ranges::count_if(known.partitions, is_used));
+    if (stops_in_time(__uint128_t{*known.policy.retain_bytes} * (used > 0 ? used : known.partitions.size()),
+                      left_after(holder.live_bytes, holder.header_bytes)))
+      return true;
+  }
   return terms_.retain_bytes > 0 && !holder.is_compacted &&
          stops_in_time(terms_.retain_bytes, live_bytes_ - compacted_bytes_);
 }

@@ -3,13 +3,37 @@
 #include <algorithm>
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <span>
+#include <string>
 #include <utility>
 #include <variant>
 
 #include "node/report/refusals.hpp"
+#include "protocol/group_configs.hpp"
+#include "state/tables.hpp"
 
 namespace bellwether::node {
+namespace {
+
+// An older leader would store this config without knowing it, and then write letters without their jobs.
+std::optional<ErrorAnswer> refuse_for_older_member(const command::Command& command,
+                                                   const replication::Replica& replica) {
+  const auto* change = std::get_if<command::ConfigureGroup>(&command);
+  if (change == nullptr || !change->edits.contains(std::string(dead_letter_source_config) + '='))
+    return std::nullopt;
+  for (const auto& [id, member] : replica.tail_state().members().all()) {
+    if (replica.level_of(id).value_or(state::kept_jobs_level) >= state::kept_jobs_level) continue;
+    return refusal(ErrorCode::version,
+                   std::string(dead_letter_source_config) + " needs level " +
+                       std::to_string(state::kept_jobs_level) + ", but " + member.address +
+                       " runs an older release",
+                   "nothing was changed; upgrade all members first");
+  }
+  return std::nullopt;
+}
+
+}  // namespace
 
 StoreRelay::StoreRelay(asio::io_context& io, NodeId self, Engine& engine)
     : engine_(engine),
@@ -18,6 +42,8 @@ StoreRelay::StoreRelay(asio::io_context& io, NodeId self, Engine& engine)
 
 void StoreRelay::run(const command::Command& command, service::StoreService::OnOutcome done,
                      const TraceParent& trace) {
+  if (auto refused = refuse_for_older_member(command, engine_.replica()))
+    return done(tl::unexpected(*std::move(refused)));
   Call call;
   command::write(call.command, command);
   call.memory = memory_.try_acquire(call.command.size());

@@ -205,6 +205,22 @@ class DiskShares(Teams):
         self.assertEqual(200, self.call(node, self.operator, "DELETE", "/v1/topics/orders")[0])
         until(lambda: self.post(node, self.tracking, "clicks")[0] == 200, "the topic takes messages again")
 
+    @thorough("it waits for two passes of compaction")
+    def test_another_topic_is_compacted_for_a_refused_one(self) -> None:
+        node = self.start(disk="400m")
+        self.assertEqual(0, self.cluster.ctl("topic", "orders", "--cleanup", "compact").returncode)
+
+        def write_keys(count: int) -> None:
+            for key in range(count):
+                path = f"/v1/topics/orders/messages?key={key}"
+                self.assertEqual(200, self.call(node, self.billing, "POST", path, os.urandom(MIB))[0])
+        write_keys(50)
+        self.assertEqual(0, self.cluster.ctl("purge").returncode)
+        # This is too little for a usual pass, and leaves the next topic a share of 64 MiB.
+        write_keys(40)
+        for _ in range(75):
+            until(lambda: self.post(node, self.tracking, "clicks", bytes(MIB))[0] == 200, "compaction has made space")
+
     def keeps_flowing(self, node: Node) -> None:
         def append() -> bool:
             status, text = self.post(node, self.tracking, "clicks", bytes(MIB))
@@ -250,6 +266,15 @@ class SharesDuringAnUpgrade(ClusterTest):
         self.assertEqual([200, 507, 200], [post(topic)[0] for topic in ("clicks", "clicks", "orders")])
         self.assertIn(b"--prefix-limit", post("clicks")[1])
         self.assertEqual(0, self.enterContext(Client(older, "orders")).describe()["error"])
+
+    def test_an_older_leader_gets_no_config_that_it_would_ignore(self) -> None:
+        with mock.patch.object(self.cluster, "programs", OLD_PROGRAMS):
+            older = self.cluster.add_node("--priority", "1")
+        newer = self.cluster.add_node()
+        self.assertIs(older, self.cluster.wait_until_serving())
+        with contextlib.closing(http.client.HTTPConnection(newer.address, timeout=60)) as connection:
+            connection.request("PUT", "/v1/groups/mails", b'{"configs": {"errors.deadletterqueue.copy.topic": "mails"}}')
+            self.assertIn(b"runs an older release", connection.getresponse().read())
 
 
 @needs_root

@@ -154,8 +154,18 @@ TEST_F(Shares, TheNodesRetentionSparesTheTopicsThatItBounds) {
   const TopicId clicks = hold("clicks", 1'050 * mib);
   EXPECT_EQ(refusal(clicks), "");
   EXPECT_NE(refusal(users), "");
-  hold("users", 1'030 * mib, "cleanup.policy=compact\n");
+  hold("clicks", 950 * mib);
+  hold("users", 1'090 * mib, "cleanup.policy=compact\n");
   EXPECT_NE(refusal(clicks), "");
+}
+
+// The topics share files, so each keeps only a part of one file beyond its size.
+TEST_F(Shares, SeveralRetentionsNeedNoFileOfHeadroomEach) {
+  facts.message_bytes_max = 690 * mib;
+  TopicId last{};
+  for (const std::string name : {"a", "b", "c", "d"})
+    last = hold(name, 160 * mib, "retention.bytes=" + std::to_string(150 * mib) + "\n");
+  EXPECT_EQ(refusal(last, mib), "");
 }
 
 }  // namespace
