@@ -244,14 +244,11 @@ Dispatcher::Audit Dispatcher::creation_audit(const Asker& asker, const std::stri
              const Packet& response) { audit(std::get_if<ErrorAnswer>(&response)); };
 }
 
-// Reception has let a token's request pass only with one small transaction.
-Dispatcher::Audit Dispatcher::key_audit(const Asker& asker, const RunRequest& request) {
-  const auto commands = command::read(request.commands.span(), 1);
-  const auto* transaction = commands ? std::get_if<command::Transaction>(&commands->front()) : nullptr;
-  const auto audit = transaction == nullptr
-                         ? service::KeyAudit()
-                         : service::KeyAudit(service_, actor_of(asker.connection), *transaction);
-  return [audit](const Packet& response) {
+Dispatcher::Audit Dispatcher::key_audit(const Asker& asker, const command::Command& command) {
+  const auto* transaction = std::get_if<command::Transaction>(&command);
+  auto audit = transaction == nullptr ? service::KeyAudit()
+                                      : service::KeyAudit(service_, actor_of(asker.connection), *transaction);
+  return [audit = std::move(audit)](const Packet& response) {
     if (const auto* error = std::get_if<ErrorAnswer>(&response))
       return audit.on_outcome(tl::unexpected(*error));
     const auto* ran = std::get_if<Ran>(&response);
@@ -266,8 +263,8 @@ void Dispatcher::append_in_turn(Asker asker, AppendRequest&& request) {
   // Without a token, the sender may be a member, which writes the line for its own client.
   const bool creates = asker.connection->standing().grant && service::would_create(service_, request.to.log);
   if (is_due && !creates) return void(engine_.append(std::move(asker), request));
-  const Asker audited = creates ? auditing(asker, is_due, creation_audit(asker, request.to.log)) : asker;
-  if (is_due) return void(engine_.append(audited, request));
+  Asker audited = creates ? auditing(asker, is_due, creation_audit(asker, request.to.log)) : asker;
+  if (is_due) return void(engine_.append(std::move(audited), request));
   asker.connection->pause_input(std::max<std::size_t>(bytes, 1));
   engine_.append_later(audited, std::move(request),
                        [connection = asker.connection](auto) { connection->resume_input(); });
@@ -290,17 +287,17 @@ void Dispatcher::take(Asker asker, const RunRequest& request) {
       request.sequence == 1 && asker.connection && asker.connection->standing().grant;
   if (is_new_of_token && !may_begin_caller())
     return answer(asker, Packet(explain({ErrorCode::busy, nobody, {}, {}}, engine_.replica())));
-  // A token sends one command at a time (KV15). A retry gets its first response, whatever has become of the share.
-  if (const access::Grant* grant = grant_to_limit(asker);
-      grant != nullptr && !engine_.replica().has_commands(group_of(request))) {
-    const auto commands = command::read(request.commands.span(), 1);
-    if (commands && !keep_reservation(asker, service_.store()->shares()->reserve(grant, commands->front())))
-      return;
-  }
-  const bool is_due = engine_.may_run(request);
+  // A token sends one command at a time (KV15).
   const bool is_of_token = asker.connection && asker.connection->standing().grant;
-  const Asker audited = is_of_token ? auditing(asker, is_due, key_audit(asker, request)) : asker;
-  if (is_due) return void(engine_.run(audited, request));
+  const auto commands = is_of_token ? command::read(request.commands.span(), 1) : std::nullopt;
+  // A retry gets its first response, whatever has become of the share.
+  if (const access::Grant* grant = grant_to_limit(asker);
+      commands && grant != nullptr && !engine_.replica().has_commands(group_of(request)) &&
+      !keep_reservation(asker, service_.store()->shares()->reserve(grant, commands->front())))
+    return;
+  const bool is_due = engine_.may_run(request);
+  Asker audited = commands ? auditing(asker, is_due, key_audit(asker, commands->front())) : asker;
+  if (is_due) return void(engine_.run(std::move(audited), request));
   asker.connection->pause_input(request.commands.size());
   engine_.run_later(audited, request, [connection = asker.connection](auto) { connection->resume_input(); });
 }

@@ -72,7 +72,7 @@ class Dispatcher : public transport::PacketHandler {
   using Audit = std::function<void(const Packet&)>;
   Asker auditing(const Asker& asker, bool is_due, Audit audit);
   Audit creation_audit(const Asker& asker, const std::string& topic);
-  Audit key_audit(const Asker& asker, const RunRequest& request);
+  Audit key_audit(const Asker& asker, const command::Command& command);
   void append_in_turn(Asker asker, AppendRequest&& request);
   const access::Grant* grant_to_limit(const Asker& asker) const;
   bool may_begin_caller();
