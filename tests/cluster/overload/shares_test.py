@@ -273,7 +273,8 @@ class SharesDuringAnUpgrade(ClusterTest):
         newer = self.cluster.add_node()
         self.assertIs(older, self.cluster.wait_until_serving())
         with contextlib.closing(http.client.HTTPConnection(newer.address, timeout=60)) as connection:
-            connection.request("PUT", "/v1/groups/mails", b'{"configs": {"errors.deadletterqueue.copy.topic": "mails"}}')
+            body = json.dumps({"configs": {"errors.deadletterqueue.copy.topic": "mails"}})
+            connection.request("PUT", "/v1/groups/mails", body)
             self.assertIn(b"runs an older release", connection.getresponse().read())
 
 
