@@ -20,6 +20,17 @@ bool has_stale_file(const Log& log) {
   return any_file(log, [](const Followed& each) { return each.is_stale; });
 }
 
+// A file that has the rest of a lost log takes over the log's record. With two records, the lines would be shipped
+// twice if the first record had batches in doubt, or later found the file's archive.
+bool ships_rest_of_lost_file(const Verdict& verdict) {
+  const Match* match = verdict.match;
+  if (verdict.kind != Kind::ship || match == nullptr) return false;
+  // Only a log goes on growing, and a short header under another name may be that of any of its files.
+  if (!match->was_log || (!match->has_full_head && !match->had_name)) return false;
+  return match->source == Match::Source::truncated ||
+         (match->source == Match::Source::missing && !match->is_open);
+}
+
 // A file that may be a log of its own is read after its own rotations, whatever their times.
 void put_before_own_log(Log& log, const Followed& rotation) {
   const std::string& own_path = rotation.record.own_path;
@@ -349,7 +360,7 @@ void Arrivals::leave_unreadable(Log& log, const Arrival& arrival, const Error& e
 Result<void> Arrivals::carry_out(Log& log, const Arrival& arrival, Candidate& candidate, const Facts& facts,
                                  const Verdict& verdict) {
   const std::uint32_t matched_key = verdict.match != nullptr ? verdict.match->key : copy_of_nothing;
-  if (verdict.kind == Kind::continue_record)
+  if (verdict.kind == Kind::continue_record || ships_rest_of_lost_file(verdict))
     return continue_record(*find_near(log, arrival.seen, matched_key), arrival, candidate, facts, verdict);
   if (verdict.kind == Kind::skip) {
     // The record of a skipped file at a log's name belongs to the log of which it is a copy.

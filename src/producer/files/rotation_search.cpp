@@ -153,11 +153,19 @@ bool RotationSearch::is_of_other_log(const std::string& plain_path) const {
 
 bool RotationSearch::is_current(const std::vector<std::string>& paths) {
   if (has_met_change_ || paths != paths_) return false;
-  const auto is_unchanged = [&](const std::string& path, const FileInfo& was, bool may_grow) {
-    const FileInfo is = files_.info(path).value_or(FileInfo());
-    return is.id == was.id && is.born_ns == was.born_ns && (may_grow || is.size == was.size);
+  const auto is_there = [&](const Seen& seen) {
+    const FileInfo is = files_.info(seen.path).value_or(FileInfo());
+    return is.id == seen.info.id && is.born_ns == seen.info.born_ns;
   };
-  const auto is_there = [&](const Seen& seen) { return is_unchanged(seen.path, seen.info, true); };
+  const auto is_entry_there = [&](const Entry& each) {
+    return is_there({each.file.path(), each.file.info()});
+  };
+  // gzip sets an archive's time back when it has finished, and the record must get that final time.
+  const auto has_final_time = [&](const Find& find) {
+    const StoredFile& file = *find.file;
+    return file.path() == file.plain_path() ||
+           files_.info(file.path()).value_or(FileInfo()).modified_ns == file.info().modified_ns;
+  };
   // An open file that has grown may have been compared with its own copy by an outdated size.
   const bool has_later = std::ranges::contains(finds_, nullptr, &Find::lost);
   // So may a log that was truncated after its examination.
@@ -169,9 +177,7 @@ bool RotationSearch::is_current(const std::vector<std::string>& paths) {
     const auto file = open_same(files_, each->record.path, each->record);
     return !file || fits(**file, each->examined).value_or(true);
   };
-  return std::ranges::all_of(
-             entries_,
-             [&](const Entry& each) { return is_unchanged(each.file.path(), each.file.info(), true); }) &&
+  return std::ranges::all_of(entries_, is_entry_there) && std::ranges::all_of(finds_, has_final_time) &&
          std::ranges::all_of(log_.listing.rotated, is_there) &&
          (log_.listing.current ? is_there(*log_.listing.current) : !has_later || !files_.info(log_.path)) &&
          (finds_.empty() || std::ranges::all_of(log_.files, is_as_examined));

@@ -281,6 +281,24 @@ TEST(CopyInOlddir, IsFoundWheneverTheFirstLinesAreTruncated) {
   }
 }
 
+// The copy resembles the rotation that had its name, so only the rule `longer-copy` recognizes it.
+TEST_F(StoredRotations, ContinueNoFileWhoseRestWasShippedFromALongerCopy) {
+  const std::string header = std::string(head_bytes_max, '#') + "\n";
+  shipping.options.limits = {4096, 4096};
+  write(app, header + "one\n");
+  files.rename(app, app + ".1");
+  write(app, header + "two\n");
+  files.remove(app + ".1");
+  ship();
+  shipping.kill();
+  files.append(app, "three\n");
+  files.copy(app, app + ".1");
+  files.create(app);
+  ship();
+  EXPECT_EQ(std::ranges::count(shipping.log, "three"), 1);
+  EXPECT_THAT(shipping.said, IsEmpty());
+}
+
 TEST_F(StoredRotations, ByRenamecopyRepeatNoShortLog) {
   ship_and_stop("one\n");
   for (const std::string line : {"two", "three"}) {
