@@ -314,6 +314,11 @@ bool Arrivals::judge(Log& log, Arrival& arrival, Scope scope, Need need) {
     if (verdict.kind != Kind::continue_record) return true;
     // A file that differs after the position continues the record only if no copy does.
     if (!verdict.match->has_all() && (need == Need::all || verdict.match->had_name)) return true;
+    // Another log may begin with the same short header, so the stored rotations are searched first.
+    const bool may_be_other_log = facts->name == Facts::Name::ambiguous && !verdict.match->had_name &&
+                                  verdict.match->relation == Relation::longer &&
+                                  !verdict.match->has_full_head;
+    if (need == Need::all && may_be_other_log) return true;
   }
   reports_.on_problem(seen.path, {});
   explain(seen, verdict);
