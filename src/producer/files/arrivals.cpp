@@ -444,8 +444,14 @@ Result<void> Arrivals::continue_record(Followed& lost, const Arrival& arrival, C
   record.id = candidate.info().id;
   record.born_ns = candidate.info().born_ns;
   record.path = arrival.seen.path;
+  // The record keeps what was seen, so that the loss is reported if this file goes before its examination.
+  const Fingerprint head = record.content.head;
   record.content = *content;
-  record.size = 0;
+  if (match.has_all()) {
+    record.content.head = head;
+  } else {
+    record.size = 0;
+  }
   lost.info = candidate.info();
   if (!match.had_name) {
     // A copy has the time at which it was made. That tells something only if the record may have been a header.
