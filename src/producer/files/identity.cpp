@@ -53,13 +53,15 @@ bool may_be_own_archive(const Facts& facts) {
 
 // If the log may have been rotated, the name alone proves nothing: each rotation uses the numbers again, and a
 // second one on the same day uses the date. An archive that is new in that case is logrotate's.
-bool takes_former_name(const Facts& facts) {
+bool takes_former_name(const Facts& facts, const Evidence& evidence) {
   // A logger that counts upward may be compressing a file that the producer sees for the first time.
   if (facts.follows_log && facts.archive == Archive::is_new) return false;
   if (!facts.may_have_rotated) return facts.replaces_rotation || facts.archive != Archive::none;
   if (!facts.is_dated) return false;
   if (facts.archive == Archive::was_removed) return true;
-  if (facts.archive == Archive::is_known) return facts.is_backdated || facts.resembles_predecessor;
+  // gunzip sets the time last, so its unfinished file is recognized as the beginning of a known one.
+  if (facts.archive == Archive::is_known)
+    return facts.is_backdated || facts.resembles_predecessor || evidence.longer_file != nullptr;
   return facts.replaces_rotation && facts.resembles_predecessor;
 }
 
@@ -132,7 +134,7 @@ std::optional<Verdict> classify_old_lines(const Facts& facts, const Evidence& ev
     // gunzip may have paused, and may yet remove the archive.
     if (has_archive(facts) && facts.waiting_for < complete_after) return wait("grown-beside-archive");
   }
-  if (!facts.has_grown && takes_former_name(facts)) {
+  if (!facts.has_grown && takes_former_name(facts, evidence)) {
     // gunzip may still be writing, and the rest must not count as growth.
     if (facts.name == Name::ambiguous && has_archive(facts) && may_be_unfinished(facts))
       return wait("being-unpacked");
