@@ -1,6 +1,7 @@
 #include "producer/files/archives.hpp"
 
 #include <algorithm>
+#include <filesystem>
 
 #include "producer/files/patterns.hpp"
 #include "producer/files/rotated_names.hpp"
@@ -49,8 +50,15 @@ Facts::Archive Archives::find(const std::string& path) const {
 bool Archives::has_rotation_of(const std::string& path) const {
   const auto folder = listed_.find(folder_of(path));
   if (folder == listed_.end()) return false;
-  const auto next = folder->second.upper_bound(path);
-  return next != folder->second.end() && std::ranges::count(paths_before_rotation(*next), path) > 0;
+  const std::set<std::string>& paths = folder->second;
+  // The mark of a rotation follows either the whole name or the name without its extension.
+  for (const std::string& stem : {path, std::filesystem::path(path).replace_extension().string()}) {
+    for (const char separator : {'-', '.', '_'}) {
+      const auto next = paths.lower_bound(stem + separator + '0');
+      if (next != paths.end() && std::ranges::contains(paths_before_rotation(*next), path)) return true;
+    }
+  }
+  return false;
 }
 
 std::set<std::string> Archives::saved() const {

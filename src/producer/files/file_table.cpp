@@ -134,13 +134,14 @@ void FileTable::retire(Followed& each, Fate fate) {
   drop(each);
   FileRecord& record = each.record;
   if (fate == Fate::deleted) {
-    // The record serves only to recognize a copy. Recovery searches for copies if the log has any other record.
+    // The record serves only to recognize a copy, and to tell Recovery when the log was last seen.
     const Log& log = logs_.at(record.log);
     const bool has_other_record =
         !former_.of_log(log.path).empty() ||
         std::ranges::any_of(log.files, [](const auto& other) { return !other->is_gone; });
     const bool has_files =
         has_other_record || log.listing.current || !log.listing.rotated.empty() ||
+        archives_.has_rotation_of(log.resolved) ||
         archives_.find(record.path == log.path ? log.resolved : record.path) != Facts::Archive::none;
     record.id = {};
     if (record.content.place == 0 || !has_files) return;

@@ -152,6 +152,18 @@ TEST_F(StoredRotations, AreNotShippedAgainWhenTheLogReturnsLate) {
   EXPECT_THAT(shipping.log, ElementsAre("one", "2", "3", "four"));
 }
 
+TEST_F(StoredRotations, AreFoundIfTheLogWasMissingAtTheStopAfterItsFirstRotation) {
+  write(app, "one\n");
+  compress_to("/log/app-20270101.log.gz");
+  files.remove(app);
+  ship();
+  shipping.kill();
+  files.append(app, "two\n");
+  compress_to("/log/app-20270102.log.gz");
+  write(app, "three\n");
+  EXPECT_THAT(shipping.log, ElementsAre("one", "two", "three"));
+}
+
 // Log4j's archive gets the time of the rotation, which for a quiet log is long after its last line.
 TEST_F(StoredRotations, ThatAreShortAreKnownOnceWhateverTheirTime) {
   constexpr std::int64_t day_ns = 86'400'000'000'000;
