@@ -153,12 +153,11 @@ bool DiskShares::lacks_share(TopicId topic, const Holder& holder, std::uint64_t 
 }
 
 // Retention by size deletes only when the topic grows. A topic that was refused just below that size would be refused for
-// good, although it would never have filled the disk (SH4).
+// good (SH4). The topic leaves nothing free for the others, because its last bytes may be the ones that start a deletion.
 bool DiskShares::is_bounded_by_retention(TopicId topic, const Holder& holder, std::uint64_t bytes) const {
-  if (free_bytes() < bytes + left_at_retention_bytes) return false;
   // The excess is not known beforehand, because topics share files. So the configured size alone has to fit.
   const auto stops_in_time = [&](__uint128_t retain_bytes, std::uint64_t counted_bytes) {
-    const bool fits = retain_bytes + left_at_retention_bytes <= __uint128_t{counted_bytes} + free_bytes();
+    const bool fits = retain_bytes <= __uint128_t{counted_bytes} + free_bytes();
     return fits && counted_bytes + bytes <= retain_bytes + worst_retention_excess_bytes;
   };
   const state::Topics& topics = topics_();

@@ -42,8 +42,6 @@ class DiskShares {
   static constexpr std::uint64_t large_topic_bytes = 64 * limits::mib;
   // Retention by size deletes whole files, so it keeps up to one file more than it is set to (RT19).
   static constexpr std::uint64_t retention_excess_bytes = 64 * limits::mib;
-  // A topic that may grow to its retention's size still leaves this much.
-  static constexpr std::uint64_t left_at_retention_bytes = 16 * limits::mib;
 
   struct Terms {
     std::span<const PrefixLimit> prefix_limits;

@@ -249,6 +249,11 @@ class DiskShares(Teams):
     def test_a_node_whose_retention_just_fits_keeps_flowing(self) -> None:
         self.keeps_flowing(self.start("--retain-bytes", "230M", disk="640m"))
 
+    @thorough("it writes 450 MiB")
+    def test_a_node_whose_retention_needs_the_whole_disk_keeps_flowing(self) -> None:
+        # Messages may take 256 MiB, and the first deletion comes at 244 MiB or later.
+        self.keeps_flowing(self.start("--retain-bytes", "180M", disk="512m"))
+
 
 @with_older_release
 class SharesDuringAnUpgrade(ClusterTest):

@@ -12,6 +12,8 @@ namespace {
 
 using limits::mib;
 
+std::string retention_of(std::uint64_t bytes) { return "retention.bytes=" + std::to_string(bytes) + "\n"; }
+
 class Shares : public testing::Test {
  protected:
   Shares() {
@@ -141,11 +143,18 @@ TEST_F(Shares, ARetentionBySizeCountsForEachPartitionAndWithoutHeaders) {
   EXPECT_EQ(refusal(metrics), "");
 }
 
-TEST_F(Shares, ATopicAtItsRetentionStillLeaves16Mib) {
-  const TopicId metrics =
-      hold("metrics", 2'083 * mib, "retention.bytes=" + std::to_string(2'000 * mib) + "\n");
+TEST_F(Shares, OnlyARetentionThatFitsTheDiskLetsATopicTakeAllOfIt) {
+  const TopicId metrics = hold("metrics", 2'099 * mib, retention_of(2'100 * mib));
   EXPECT_EQ(refusal(metrics, mib), "");
-  EXPECT_NE(refusal(metrics, mib + 1), "");
+  hold("metrics", 2'099 * mib, retention_of(2'100 * mib + 1));
+  EXPECT_NE(refusal(metrics, mib), "");
+}
+
+// On a disk of 512 MiB, this retention first deletes when the last segment is nearly full.
+TEST_F(Shares, TheNodesRetentionMayNeedTheLastBytesOfTheDisk) {
+  facts.message_bytes_max = 256 * mib;
+  retain_bytes = 180 * mib;
+  EXPECT_EQ(refusal(hold("clicks", 255 * mib), mib), "");
 }
 
 TEST_F(Shares, TheNodesRetentionSparesTheTopicsThatItBounds) {
@@ -155,7 +164,9 @@ TEST_F(Shares, TheNodesRetentionSparesTheTopicsThatItBounds) {
   EXPECT_EQ(refusal(clicks), "");
   EXPECT_NE(refusal(users), "");
   hold("clicks", 950 * mib);
-  hold("users", 1'090 * mib, "cleanup.policy=compact\n");
+  hold("users", 1'100 * mib, "cleanup.policy=compact\n");
+  EXPECT_EQ(refusal(clicks), "");
+  hold("users", 1'101 * mib, "cleanup.policy=compact\n");
   EXPECT_NE(refusal(clicks), "");
 }
 

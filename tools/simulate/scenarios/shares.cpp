@@ -208,9 +208,9 @@ void a_topic_reaches_the_size_of_its_retention(const Life& life) {
   stage.expect(!is_refused_at(largest_share - 100 * mib, largest_share + 30 * mib),
                "its retention may keep two files more than it is set to");
   stage.expect(is_refused_at(largest_share - 200 * mib, largest_share), "it waits if its trims are late");
-  stage.expect(!is_refused_at(disk_for_messages - 17 * mib, largest_share),
+  stage.expect(!is_refused_at(disk_for_messages - mib, largest_share),
                "a retention fits without a whole file to spare, since topics share files");
-  stage.expect(is_refused_at(disk_for_messages - 15 * mib, largest_share),
+  stage.expect(is_refused_at(disk_for_messages + mib, largest_share),
                "a retention that does not fit spares no topic");
 }
 
