@@ -4,6 +4,7 @@
 // Threads: none, no lock.
 #pragma once
 
+#include <algorithm>
 #include <bitset>
 #include <cstdint>
 #include <functional>
@@ -62,7 +63,7 @@ class DiskShares {
   std::optional<std::string> refuse_new(std::string_view name);
   void on_appended(TopicId topic, std::uint64_t bytes);
 
-  // Returns true if the topic, or a prefix that it has, was refused and has not got space since.
+  // Returns true if the topic, or a prefix whose limit binds it, was refused and has not got space since.
   bool is_refused(TopicId topic) const;
   std::vector<UsedUpShare> used_up() const;
 
@@ -72,20 +73,27 @@ class DiskShares {
     std::uint64_t live_bytes = 0;
     std::uint64_t header_bytes = 0;
     bool is_compacted = false;
+    // The topic's `retention.bytes` deletes beyond this size.
+    std::optional<std::uint64_t> retain_bytes;
     Prefixes prefixes;
     // The disk had no share left for an append of this size.
     std::optional<std::uint64_t> refused_bytes;
     // Until the next recount smaller appends are refused as well, so that none overtakes the refused one (KA14).
     bool is_closed = false;
     ReserveShare letters;
+
+    // Returns the live bytes without those that `retention.bytes` is going to delete.
+    std::uint64_t lasting_bytes() const { return std::min(live_bytes, retain_bytes.value_or(live_bytes)); }
   };
 
   Holder& holder_of(TopicId topic);
   Prefixes prefixes_of(std::string_view name) const;
   void add(Holder& holder, std::uint64_t bytes);
   std::uint64_t free_bytes() const;
-  bool lacks_share(TopicId topic, const Holder& holder, std::uint64_t bytes) const;
-  bool is_bounded_by_retention(TopicId topic, const Holder& holder, std::uint64_t bytes) const;
+  bool lacks_share(const Holder& holder, std::uint64_t bytes) const;
+  bool is_bounded_by_retention(const Holder& holder, std::uint64_t bytes) const;
+  Prefixes limits_that_refuse(const Holder& holder) const;
+  bool is_bounded_within_limit(const Holder& holder, std::size_t at) const;
   std::string refuse_by_limit(const Prefixes& reached);
   std::string cause_of_limit(std::size_t at) const;
   std::string cause_of_share(TopicId topic, const Holder& holder) const;
@@ -96,8 +104,9 @@ class DiskShares {
   std::unordered_map<TopicId, Holder> holders_;
   std::uint64_t live_bytes_ = 0;
   std::uint64_t compacted_bytes_ = 0;
-  // These three follow the order of the prefix limits.
+  // These four follow the order of the prefix limits.
   std::vector<std::uint64_t> prefix_bytes_;
+  std::vector<std::uint64_t> prefix_lasting_bytes_;
   Prefixes reached_;
   Prefixes refusing_;
 };

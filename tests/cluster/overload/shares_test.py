@@ -246,6 +246,12 @@ class DiskShares(Teams):
         self.keeps_flowing(node)
 
     @thorough("it writes 450 MiB")
+    def test_a_topic_whose_retention_fits_its_prefix_limit_keeps_flowing(self) -> None:
+        node = self.start("--prefix-limit", "clicks=100M", disk="1g")
+        self.assertEqual(0, self.cluster.ctl("topic", "clicks", "--retention-bytes", "90M").returncode)
+        self.keeps_flowing(node)
+
+    @thorough("it writes 450 MiB")
     def test_a_node_whose_retention_just_fits_keeps_flowing(self) -> None:
         self.keeps_flowing(self.start("--retain-bytes", "230M", disk="640m"))
 

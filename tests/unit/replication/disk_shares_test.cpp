@@ -103,7 +103,7 @@ TEST_F(Shares, DeletingATopicFreesItsBytesBeforeTheNextSurvey) {
 TEST_F(Shares, EveryLimitThatCoversATopicBindsIt) {
   prefix_limits = {{"shop.", 10 * mib}, {"shop.eu.", 4 * mib}};
   const TopicId europe = hold("shop.eu.orders", 4 * mib);
-  const TopicId america = hold("shop.us.orders", 5 * mib, "retention.bytes=1\n");
+  const TopicId america = hold("shop.us.orders", 5 * mib, retention_of(7 * mib));
   EXPECT_EQ(refusal(europe),
             "the topics with the prefix shop.eu. hold 4.0 MiB, and --prefix-limit allows them 4.0 MiB");
   EXPECT_EQ(refusal(america), "");
@@ -113,6 +113,35 @@ TEST_F(Shares, EveryLimitThatCoversATopicBindsIt) {
   EXPECT_TRUE(shares().refuse_new("shop.asia"));
   EXPECT_FALSE(shares().refuse_new("shopping"));
   EXPECT_EQ(shares().used_up().size(), 2U);
+}
+
+TEST_F(Shares, ALimitSparesARetentionThatFitsItWhileThatRetentionWorks) {
+  prefix_limits = {{"shop.", 100 * mib}};
+  const TopicId orders = hold("shop.orders", 244 * mib, retention_of(100 * mib));
+  EXPECT_NE(refusal(hold("shop.users", 0)), "");
+  EXPECT_EQ(refusal(orders, mib), "");
+  EXPECT_FALSE(shares().is_refused(orders));
+  shares().on_appended(orders, 1);
+  EXPECT_NE(refusal(orders), "");
+  hold("shop.orders", 101 * mib, retention_of(101 * mib));
+  EXPECT_NE(refusal(orders), "");
+}
+
+TEST_F(Shares, TheExcessOfAnIdleTopicKeepsNoOtherFromItsRetention) {
+  prefix_limits = {{"shop.", 300 * mib}};
+  hold("shop.idle", 200 * mib, retention_of(150 * mib));
+  const TopicId orders = hold("shop.orders", 110 * mib, retention_of(150 * mib));
+  EXPECT_EQ(refusal(orders), "");
+  hold("shop.users", 1);
+  EXPECT_NE(refusal(orders), "");
+}
+
+TEST_F(Shares, OnlyALimitThatTheNodesRetentionFitsSparesItsTopics) {
+  prefix_limits = {{"shop.", 200 * mib}, {"ads.", 10 * mib}};
+  retain_bytes = 180 * mib;
+  EXPECT_EQ(refusal(hold("shop.orders", 220 * mib)), "");
+  EXPECT_NE(refusal(hold("shop.users", 0, "cleanup.policy=compact\n")), "");
+  EXPECT_NE(refusal(hold("ads.clicks", 10 * mib)), "");
 }
 
 TEST_F(Shares, AllTopicsOfARefusedPrefixAreCompactedUrgently) {
