@@ -172,6 +172,20 @@ TEST_F(Shares, ARetentionBySizeCountsForEachPartitionAndWithoutHeaders) {
   EXPECT_EQ(refusal(metrics), "");
 }
 
+// A producer with one key fills one partition, whose retention fits the disk although that of both would not.
+TEST_F(Shares, EmptyPartitionsDoNotCountForARetention) {
+  const TopicId metrics = hold("metrics", 2'050 * mib, retention_of(2'000 * mib), 2);
+  const auto write_to = [&](std::size_t partition) {
+    const Group group{.count = 1, .bytes = 1, .part = topics.find(metrics)->partitions.at(partition)};
+    ASSERT_NE(topics.place(group, true), nullptr);
+    shares().recount();
+  };
+  write_to(0);
+  EXPECT_EQ(refusal(metrics), "");
+  write_to(1);
+  EXPECT_NE(refusal(metrics), "");
+}
+
 TEST_F(Shares, OnlyARetentionThatFitsTheDiskLetsATopicTakeAllOfIt) {
   const TopicId metrics = hold("metrics", 2'099 * mib, retention_of(2'100 * mib));
   EXPECT_EQ(refusal(metrics, mib), "");
