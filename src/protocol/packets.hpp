@@ -413,6 +413,14 @@ struct MembersAnswer {
   std::vector<MemberStatus> members;
 };
 struct ErrorAnswer {
+  enum class Cause : std::uint8_t {
+    other,
+    // The code is `refused`, and the client's token lacks a permission.
+    missing_permission,
+    // The code is `store_full`, but the store still takes the keys of other prefixes (SH6).
+    key_share,
+  };
+
   ErrorCode code = ErrorCode::bad_packet;
   std::string message;
   std::string hint;
@@ -428,6 +436,8 @@ struct ErrorAnswer {
   // If an idempotency key was refused because it names other messages, these are stored here.
   std::optional<Offset> offset = {};
   std::optional<std::uint32_t> partition = {};
+  // The cause tells apart errors that have the same code. It is not sent, so only the member that refuses knows it.
+  Cause cause = Cause::other;
 
   bool is_reused_key() const { return offset.has_value(); }
 };

@@ -13,8 +13,6 @@
 namespace bellwether::service {
 namespace {
 
-constexpr std::string_view key_share_hint = "nothing was changed; delete keys of this prefix";
-
 // Returns the shortest prefix by which the grant may write the key. It is empty if the grant is for all keys.
 std::string_view holder_of_key(const access::Grant& grant, std::string_view key) {
   std::optional<std::string_view> shortest;
@@ -144,11 +142,10 @@ ErrorAnswer KeyShares::refuse(std::string_view prefix, const ShareUse& use, std:
                             size_in_words(share_to_leave(use.held + more)) +
                             " of the key-value store are kept for other prefixes";
   refused_.note({UsedUpShare::Of::keys, std::string(prefix), cause}, more, RefusedHolders::Clock::now());
-  return refusal(ErrorCode::store_full, cause, std::string(key_share_hint));
-}
-
-bool KeyShares::is_refusal(const ErrorAnswer& error) {
-  return error.code == ErrorCode::store_full && error.hint == key_share_hint;
+  ErrorAnswer error =
+      refusal(ErrorCode::store_full, cause, "nothing was changed; delete keys of this prefix");
+  error.cause = ErrorAnswer::Cause::key_share;
+  return error;
 }
 
 std::vector<UsedUpShare> KeyShares::used_up() const {

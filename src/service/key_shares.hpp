@@ -30,8 +30,6 @@ class KeyShares {
   // A null grant has no limit.
   Reply<Reservation> reserve(const access::Grant* grant, const command::Command& command);
   std::vector<UsedUpShare> used_up() const;
-  // Returns true if reserve() has made this error, so that the store itself is not full.
-  static bool is_refusal(const ErrorAnswer& error);
 
  private:
   struct InFlight;

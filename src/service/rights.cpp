@@ -25,7 +25,6 @@ ErrorAnswer denial(std::string message, std::string hint = {}) {
   return refusal(ErrorCode::refused, std::move(message), std::move(hint));
 }
 
-constexpr std::string_view denial_front = "the token of ";
 constexpr std::array dead_letter_configs = {dead_letter_copy_config, dead_letter_source_config,
                                             dead_letter_topic_config};
 
@@ -147,9 +146,11 @@ template <typename Variant>
 std::optional<ErrorAnswer> refuse_for(const Grant* grant, const Variant& wanted) {
   const auto right = grant == nullptr ? std::nullopt : std::visit(Missing{*grant}, wanted);
   if (!right) return std::nullopt;
-  return denial(std::string(denial_front) + grant->name() + " lacks " + *right,
-                grant->is_login() ? "a rule in the file of --logins can allow it"
-                                  : "make a token with that permission, under another name");
+  ErrorAnswer error = denial("the token of " + grant->name() + " lacks " + *right,
+                             grant->is_login() ? "a rule in the file of --logins can allow it"
+                                               : "make a token with that permission, under another name");
+  error.cause = ErrorAnswer::Cause::missing_permission;
+  return error;
 }
 
 // The response to an append that depends on a lock reveals who holds the key.
@@ -264,10 +265,6 @@ bool is_of_proved_link(const transport::Standing& standing, const Packet& packet
 
 std::optional<ErrorAnswer> refuse(const GrantPtr& grant, const Need& need) {
   return refuse_for(grant.get(), need);
-}
-
-bool is_missing_permission(const ErrorAnswer& error) {
-  return error.code == ErrorCode::refused && error.message.starts_with(denial_front);
 }
 
 std::optional<ErrorAnswer> refuse_command(const GrantPtr& grant, const command::Command& command) {

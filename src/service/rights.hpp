@@ -60,8 +60,6 @@ using Need = std::variant<access::Right, Deed, OfTopic, OfGroup, OfService, OfMe
 
 // These functions return the reason why the grant is not enough, or nullopt if it is.
 std::optional<ErrorAnswer> refuse(const GrantPtr& grant, const Need& need);
-// Returns true if refuse() has made this error. The code `refused` also has other causes.
-bool is_missing_permission(const ErrorAnswer& error);
 // Adds what only operators may see to a StatusAnswer. A null grant allows everything.
 Packet status_for(const access::Grant* grant, Packet status);
 // refuse_use() checks the sessions that the command uses.

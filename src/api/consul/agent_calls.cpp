@@ -59,7 +59,8 @@ http::Response done_well() { return {.status = 200, .type = {}, .body = {}, .all
 
 // The registry also says `refused` of a registration that is invalid.
 http::Response answer_registry_error(const ErrorAnswer& error, const service::GrantPtr& grant) {
-  return service::is_missing_permission(error) ? answer_error(error, grant) : answer_error(error);
+  return error.cause == ErrorAnswer::Cause::missing_permission ? answer_error(error, grant)
+                                                               : answer_error(error);
 }
 
 catalog::Registry::Done answered(const service::Actor& actor, Reply done, std::string missing) {

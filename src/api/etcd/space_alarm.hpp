@@ -6,7 +6,6 @@
 #include <cstdint>
 #include <optional>
 
-#include "service/key_shares.hpp"
 #include "service/store_service.hpp"
 
 namespace bellwether::etcd {
@@ -18,7 +17,7 @@ class SpaceAlarm {
   void on_error(const ErrorAnswer& error, service::StoreService& store) {
     if (error.code != ErrorCode::store_full && error.code != ErrorCode::disk_full) return;
     // The store still takes the keys of all other prefixes.
-    if (service::KeyShares::is_refusal(error)) return;
+    if (error.cause == ErrorAnswer::Cause::key_share) return;
     store.ask(
         service::StoreService::Freshness::present, service::own_work, access::Right::token,
         service::StoreService::glance, [](const state::Store& now) { return now.bytes(); },

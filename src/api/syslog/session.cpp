@@ -208,7 +208,7 @@ asio::awaitable<void> Session::store(Records records) {
     const auto* error = std::get_if<ErrorAnswer>(&answer);
     if (error == nullptr || !is_open_) break;
     in_hand_.last_error = error->message;
-    if (service::is_missing_permission(*error))
+    if (error->cause == ErrorAnswer::Cause::missing_permission)
       service::audit_refusal(service_.audit_trail(), {grant_, sender_, "syslog"}, "an append",
                              error->message);
     const bool is_lost = is_final(error->code);

@@ -4,6 +4,7 @@
 
 #include <gtest/gtest.h>
 
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -35,6 +36,11 @@ AppendRequest fenced_append() {
   AppendRequest append;
   append.lock = HeldLock{"jobs/leader", SessionId{1, 2}};
   return append;
+}
+
+TEST(Refusals, OfAMissingPermissionCarryThatCause) {
+  const auto grant = std::make_shared<const access::Grant>(access::Grant::read("billing read").value());
+  EXPECT_EQ(refuse(grant, access::Right::append).value().cause, ErrorAnswer::Cause::missing_permission);
 }
 
 TEST(PacketRights, OfAFencedAppendIncludeItsLock) {

@@ -130,7 +130,7 @@ TEST_F(KeysOfTeams, APrefixLeavesATwentiethOfItsBytes) {
   EXPECT_TRUE(ask("put=cache/", put("cache/b", kb)));
   const auto refused = ask("put=cache/", put("cache/b", kb + 1));
   ASSERT_EQ(code_of(refused), ErrorCode::store_full);
-  EXPECT_TRUE(KeyShares::is_refusal(refused.error()));
+  EXPECT_EQ(refused.error().cause, ErrorAnswer::Cause::key_share);
   EXPECT_TRUE(ask("put=cache/ put=locks/", put("locks/a", 90 * kb)));
   EXPECT_TRUE(ask("put=cache/b", put("cache/b", 90 * kb)));
   EXPECT_FALSE(ask("put=cache/b put=ca", put("cache/b", 90 * kb)));
