@@ -22,7 +22,7 @@ namespace bellwether::access {
 enum class Right {
   none,   // not even a token
   token,  // any token
-  // These four are for some topic, and Grant::may_use_topic() says for which. `view` includes `monitor`.
+  // These four are for some topic, and Grant::covers() says for which. `view` includes `monitor`.
   monitor,
   view,
   append,
@@ -77,10 +77,8 @@ class Grant {
   bool may_put_some() const { return !writable_.empty(); }
   // `right` is a permission for topics, groups or services. The empty name stands for all of them (LG8).
   bool covers(Right right, std::string_view name) const;
-  bool may_use_topic(Right right, std::string_view name) const { return covers(right, name); }
   // Returns the names of such a permission: exact names, and prefixes with a * after them.
   const std::vector<std::string>& names(Right right) const;
-  const std::vector<std::string>& topics(Right right) const { return names(right); }
   const std::vector<std::string>& readable_keys() const { return readable_; }
   const std::vector<std::string>& writable_keys() const { return writable_; }
 

@@ -66,7 +66,7 @@ struct Missing {
     constexpr std::size_t shown_bytes_max = 256;
     if (!grant.has(topic.right) && (topic.name == messages_log_name || topic.right == Right::manage))
       return (*this)(topic.right);
-    if (grant.may_use_topic(topic.right, topic.name)) return std::nullopt;
+    if (grant.covers(topic.right, topic.name)) return std::nullopt;
     const std::string verb(to_string(topic.right));
     return topic.name.empty() ? verb + " for all topics"
                               : verb + "=" + printable(topic.name.substr(0, shown_bytes_max));
@@ -173,7 +173,7 @@ std::optional<ErrorAnswer> refuse_append_for(const Grant* grant, const AppendReq
 // that.
 std::optional<ErrorAnswer> refuse_change_for(const Grant* grant, const ChangeTopicRequest& change) {
   using enum ChangeTopicRequest::Action;
-  if (grant == nullptr || grant->may_use_topic(Right::manage, change.log)) return std::nullopt;
+  if (grant == nullptr || grant->covers(Right::manage, change.log)) return std::nullopt;
   if (change.action == prepare)
     return (grant->has(Right::group) && grant->has(Right::view)) || grant->has(Right::manage)
                ? std::nullopt
@@ -340,10 +340,10 @@ Cost cost_of_use(const Grant& grant, const state::Sessions& sessions, const std:
 std::optional<ErrorAnswer> refuse_partitions(const GrantPtr& grant, Right right,
                                              const std::vector<PartitionId>& partitions,
                                              const TopicOfPartition& topic_of) {
-  if (!grant || grant->may_use_topic(right, {})) return std::nullopt;
+  if (!grant || grant->covers(right, {})) return std::nullopt;
   for (const PartitionId partition : partitions) {
     const auto name = topic_of(partition);
-    if (name && !grant->may_use_topic(right, *name)) {
+    if (name && !grant->covers(right, *name)) {
       return denial("the token of " + grant->name() + " may not read every topic that this group is in",
                     "make a token with " + std::string(to_string(right)) +
                         "=NAME for these topics, under another name");
@@ -366,7 +366,7 @@ std::optional<ErrorAnswer> refuse_group_configs(const GrantPtr& grant, std::stri
 }
 
 std::string with_checked_configs(const Grant& grant, std::string_view configs, std::string edits) {
-  if (grant.may_use_topic(Right::view, {}) || !edits_dead_letters(edits)) return edits;
+  if (grant.covers(Right::view, {}) || !edits_dead_letters(edits)) return edits;
   const std::string after = edit_configs(configs, edits);
   for (const std::string_view name : dead_letter_configs)
     edits += config_edit(name, find_config(after, name));
@@ -402,8 +402,8 @@ bool may_see_key(const GrantPtr& grant, std::string_view key) { return !grant ||
 bool may_see_outputs(const GrantPtr& grant) { return !grant || grant->covers(Right::services, {}); }
 
 bool may_use_log(const GrantPtr& grant, std::string_view name) {
-  return !grant || grant->may_use_topic(Right::monitor, name) || grant->may_use_topic(Right::append, name) ||
-         grant->may_use_topic(Right::manage, name);
+  return !grant || grant->covers(Right::monitor, name) || grant->covers(Right::append, name) ||
+         grant->covers(Right::manage, name);
 }
 
 // The keys share the common prefix of both limits. They share more if the range ends with a prefix: [app/b,

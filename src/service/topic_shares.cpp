@@ -17,7 +17,7 @@ namespace {
 std::string_view holder_of_topic(const access::Grant& grant, std::string_view name) {
   std::optional<std::string_view> shortest;
   for (const access::Right right : {access::Right::append, access::Right::manage}) {
-    for (std::string_view pattern : grant.topics(right)) {
+    for (std::string_view pattern : grant.names(right)) {
       if (!pattern.ends_with('*')) continue;
       pattern.remove_suffix(1);
       if (name.starts_with(pattern) && (!shortest || pattern.size() < shortest->size())) shortest = pattern;

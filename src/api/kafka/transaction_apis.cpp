@@ -101,7 +101,7 @@ void respond_to_add(const ContextPtr& context, AddPartitionsToTxnRequest& reques
 std::vector<PartitionId> addable_partitions(const RequestContext& context, TopicErrors& topics) {
   std::vector<PartitionId> addable;
   for (auto& [name, partitions] : topics) {
-    const bool may_append = !context.grant() || context.grant()->may_use_topic(access::Right::append, name);
+    const bool may_append = !context.grant() || context.grant()->covers(access::Right::append, name);
     const state::Topic* topic = context.service().logs()->logs().find(name);
     for (PartitionError& partition : partitions) {
       const auto id = find_partition(topic, partition.partition_index);

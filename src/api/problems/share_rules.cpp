@@ -77,7 +77,7 @@ void check_share(const MemberFacts& facts, const ShareWords& words, Report& repo
               .member = facts.status.id,
               .topic = query.topic,
               .subject = words.subject,
-              // Whoever asks about a topic that it may use is told that the topic is refused.
+              // A client that asks about one of its topics is told that the topic is refused.
               .is_hidden = causes.empty() && query.topic.empty()});
 }
 

@@ -47,9 +47,9 @@ TEST(Grant, OfOneTopicCoversNoOtherName) {
        {std::pair{Right::view, "read"}, {Right::append, "append"}, {Right::manage, "manage"}}) {
     const std::string front = "team " + std::string(word);
     const Grant grant = grant_of(front + "-topic=orders");
-    EXPECT_TRUE(grant.may_use_topic(right, "orders"));
-    for (const char* other : {"orders-payroll", "order", ""}) EXPECT_FALSE(grant.may_use_topic(right, other));
-    EXPECT_TRUE(grant_of(front + "=orders").may_use_topic(right, "orders-payroll"));
+    EXPECT_TRUE(grant.covers(right, "orders"));
+    for (const char* other : {"orders-payroll", "order", ""}) EXPECT_FALSE(grant.covers(right, other));
+    EXPECT_TRUE(grant_of(front + "=orders").covers(right, "orders-payroll"));
     for (const char* wrong : {"-topic", "-topic=", "-topic=orders*", "=*"})
       EXPECT_FALSE(Grant::read(front + wrong));
   }
@@ -69,22 +69,22 @@ TEST(Grant, OfAPrefixIsForItsKeysAlone) {
 TEST(Grant, OfAPrefixOfLogsIsForTheseLogsAlone) {
   const Grant grant = grant_of("billing append=orders read=audit. read=Mail");
   EXPECT_TRUE(grant.has(Right::append));
-  EXPECT_TRUE(grant.may_use_topic(Right::append, "orders"));
-  EXPECT_TRUE(grant.may_use_topic(Right::append, "orders-eu"));
-  EXPECT_TRUE(grant.may_use_topic(Right::view, "audit.2027"));
-  EXPECT_TRUE(grant.may_use_topic(Right::view, "Mail"));
+  EXPECT_TRUE(grant.covers(Right::append, "orders"));
+  EXPECT_TRUE(grant.covers(Right::append, "orders-eu"));
+  EXPECT_TRUE(grant.covers(Right::view, "audit.2027"));
+  EXPECT_TRUE(grant.covers(Right::view, "Mail"));
   for (const char* name : {"", "order", "messages", "audit.2027"})
-    EXPECT_FALSE(grant.may_use_topic(Right::append, name)) << name;
+    EXPECT_FALSE(grant.covers(Right::append, name)) << name;
   for (const char* name : {"", "orders", "messages", "audit", "mail"})
-    EXPECT_FALSE(grant.may_use_topic(Right::view, name)) << name;
+    EXPECT_FALSE(grant.covers(Right::view, name)) << name;
   EXPECT_FALSE(grant.has(Right::keys));
 }
 
 TEST(Grant, WithoutAPrefixIsForAllLogs) {
   for (const char* text : {"billing read append", "billing all"}) {
     for (const char* name : {"", "messages", "orders"}) {
-      EXPECT_TRUE(grant_of(text).may_use_topic(Right::view, name)) << text << name;
-      EXPECT_TRUE(grant_of(text).may_use_topic(Right::append, name)) << text << name;
+      EXPECT_TRUE(grant_of(text).covers(Right::view, name)) << text << name;
+      EXPECT_TRUE(grant_of(text).covers(Right::append, name)) << text << name;
     }
   }
 }

@@ -347,7 +347,7 @@ void remove_duplicates(std::vector<std::string_view>& group_ids) {
 }
 
 bool may_read_topic(const service::GrantPtr& grant, std::string_view name) {
-  return !grant || (!name.empty() && grant->may_use_topic(access::Right::view, name));
+  return !grant || (!name.empty() && grant->covers(access::Right::view, name));
 }
 
 bool admits_topic(const RequestContext& context, std::string_view name) {
@@ -355,7 +355,7 @@ bool admits_topic(const RequestContext& context, std::string_view name) {
 }
 
 bool may_monitor_topic(const service::GrantPtr& grant, std::string_view name) {
-  return !grant || (!name.empty() && grant->may_use_topic(access::Right::monitor, name));
+  return !grant || (!name.empty() && grant->covers(access::Right::monitor, name));
 }
 
 std::string why_join_waits(const RequestContext& context, std::string_view group_id, GroupProtocol protocol,
