@@ -154,6 +154,27 @@ class Shares(Teams):
         self.assertEqual({}, self.used_up(node))
         self.assertEqual(200, self.post(node, self.tracking, "clicks-new")[0])
 
+    def test_a_validation_gets_the_response_of_the_real_request_and_raises_no_problem(self) -> None:
+        node = self.start()
+        for number in range(38):
+            self.assertEqual(200, self.call(node, self.tracking, "PUT", f"/v1/topics/clicks-{number}",
+                                            {"partitions": 250})[0])
+        kafka = self.enterContext(admin.logged_in(node.port, self.tls, self.tracking))
+
+        def ask(call: Any, version: int, parts: dict[str, int], validate: bool) -> list[tuple[int, str | None]]:
+            topics = [{"name": name, "parts": count} for name, count in parts.items()]
+            results = kafka.ask(call, version, topics=topics, validate=validate)["topics"]
+            return [(result["error"], result["message"]) for result in results]
+        # The share has 24 partitions left, so the second topic fails only because of the first.
+        new = {"clicks-a": 20, "clicks-b": 5, "clicks-c": 4}
+        validated = ask(admin.CREATE_TOPICS, 5, new, True)
+        self.assertEqual([0, POLICY_VIOLATION, 0], [error for error, _ in validated])
+        self.assertEqual({}, self.used_up(node))
+        self.assertEqual(validated, ask(admin.CREATE_TOPICS, 5, new, False))
+        validated = ask(admin.CREATE_PARTITIONS, 2, {"clicks-a": 21}, True)
+        self.assertEqual(POLICY_VIOLATION, validated[0][0])
+        self.assertEqual(validated, ask(admin.CREATE_PARTITIONS, 2, {"clicks-a": 21}, False))
+
     def test_a_prefix_leaves_keys_for_the_others_in_every_protocol(self) -> None:
         node = self.start("--store-bytes", "1M")
         keys = itertools.count()

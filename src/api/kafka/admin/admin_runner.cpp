@@ -1,11 +1,13 @@
 #include "api/kafka/admin/admin_runner.hpp"
 
 #include <asio/post.hpp>
+#include <vector>
 
 #include "api/kafka/cluster_view.hpp"
 #include "base/step_name.hpp"
 #include "service/audit.hpp"
 #include "service/topic_service.hpp"
+#include "service/topic_shares.hpp"
 
 namespace bellwether::kafka {
 namespace {
@@ -66,12 +68,28 @@ class AdminRunner : public std::enable_shared_from_this<AdminRunner> {
     if (const auto* action = std::get_if<AdminAction>(&plan))
       return (*action)(
           {context_, job_.validate_only, std::bind_front(&AdminRunner::on_changed, shared_from_this())});
-    if (job_.validate_only) return on_result({});
     const auto& change = std::get<ChangeTopicRequest>(plan);
+    if (job_.validate_only) return on_result(validate(change, *topics));
     topics->change(change, context_->grant(), [self = shared_from_this(), change](const auto& response) {
       self->context_->audit(service::audit_of(change, response));
       self->on_changed(response ? ApiError() : api_error_of(response.error()));
     });
+  }
+
+  // A validation has shares of its own, so that it neither takes from real requests nor raises `share-used-up`. It keeps its
+  // reservations, because the real request would have made the earlier changes by now (SH5).
+  ApiError validate(const ChangeTopicRequest& change, service::TopicService& topics) {
+    if (topics.shares() == nullptr) return {};
+    if (!trial_shares_) {
+      trial_shares_.emplace(service::TopicShares::Cluster{
+          .topics = [this]() -> const state::Topics& { return context_->service().logs()->logs(); },
+          .members = [] { return std::size_t{1}; },
+          .default_partitions = topics.default_partitions()});
+    }
+    auto reserved = trial_shares_->reserve(context_->grant().get(), change);
+    if (!reserved) return api_error_of(reserved.error());
+    validated_.push_back(*std::move(reserved));
+    return {};
   }
 
   void on_changed(ApiError error) {
@@ -93,6 +111,8 @@ class AdminRunner : public std::enable_shared_from_this<AdminRunner> {
   const StepName step_{"Kafka/" + std::string(context_->name())};
   std::size_t at_ = 0;
   std::optional<ApiError> failure_;
+  std::optional<service::TopicShares> trial_shares_;
+  std::vector<Reservation> validated_;
 };
 
 }  // namespace

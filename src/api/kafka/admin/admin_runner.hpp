@@ -39,7 +39,7 @@ using Plan = std::variant<ApiError, ChangeTopicRequest, AdminAction>;
 
 struct AdminJob {
   std::size_t count = 0;
-  // If set, nothing is changed, and a planned change is reported as successful.
+  // If set, nothing is changed, and a planned change is reported as successful if the client's share allows it.
   bool validate_only = false;
   std::function<Plan(std::size_t)> plan = {};
   std::function<void(std::size_t, ApiError)> on_result = {};
