@@ -43,7 +43,12 @@ void check_dead_letters(const state::ConsumerGroup& group, const TopicFacts& fac
   const auto rules = facts.dead_letter_topics.find(name);
   if (rules == facts.dead_letter_topics.end())
     return add("does not allow dead letters", "Allow them:", enable);
-  if (rules->second.needs_keys && !settings.copies_records && settings.copied_topic.empty()) {
+  if (!rules->second.needs_keys || settings.copies_records) return;
+  const auto is_taken_without_copy = [&](const state::TopicsView::Topic& source) {
+    return !settings.copies_records_of(source.name) &&
+           std::ranges::any_of(facts.topics.partitions_of(source), has_start);
+  };
+  if (settings.copied_topic.empty() || std::ranges::any_of(topics, is_taken_without_copy)) {
     add("is compacted, and the letters have no keys",
         "Choose a topic without compaction, or copy each job's key and value into its letter:",
         command_on("group", group.name(), "--config " + std::string(dead_letter_copy_config) + "=true"));

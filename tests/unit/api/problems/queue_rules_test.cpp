@@ -77,6 +77,17 @@ TEST_F(QueueRules, ADelayMustBeShorterThanWhateverDeletesJobsByAge) {
   EXPECT_THAT(first().summary, HasSubstr("--retain-age"));
 }
 
+TEST_F(QueueRules, ACompactedDeadLetterTopicNeedsCopiesOfEveryTopicOfTheGroup) {
+  ASSERT_TRUE(topics.set(
+      {"letters", 1, 0, "cleanup.policy=compact\nerrors.deadletterqueue.group.enable=true\n"}, TopicId{200}));
+  configure("errors.deadletterqueue.topic.name", "letters");
+  configure("errors.deadletterqueue.copy.topic", "orders");
+  EXPECT_EQ(found(), "");
+  configure("errors.deadletterqueue.copy.topic", "invoices");
+  EXPECT_EQ(found(), "dead-letter-topic mailers");
+  EXPECT_THAT(first().summary, HasSubstr("the letters have no keys"));
+}
+
 TEST_F(QueueRules, AJobMayTakeAsLongAsItsLock) {
   configure("share.record.lock.duration.ms", "600000");
   EXPECT_EQ(found(689s), "");
