@@ -447,7 +447,7 @@ Result<void> Arrivals::continue_record(Followed& lost, const Arrival& arrival, C
   // The record keeps what was seen, so that the loss is reported if this file goes before its examination.
   const Fingerprint head = record.content.head;
   record.content = *content;
-  if (match.has_all()) {
+  if (match.has_all() && end >= record.size) {
     record.content.head = head;
   } else {
     record.size = 0;

@@ -23,7 +23,8 @@ bool is_long(const Facts& facts, const Match& match) {
 // Returns true if gunzip, `cp -p` or an editor seems to have brought the record's file back.
 bool has_come_back(const Facts& facts, const Match& match) {
   if (match.had_name && facts.archive == Archive::was_removed) return true;
-  if (facts.name == Name::log) return false;
+  // gzip may already be compressing the file that gunzip has left.
+  if (facts.name == Name::log) return match.had_name && facts.is_backdated && facts.archive != Archive::none;
   const bool is_restored = facts.archive != Archive::none || facts.is_backdated;
   if (is_restored && match.is_contained) return true;
   if (!match.has_all()) return false;

@@ -381,7 +381,7 @@ bool RotationSearch::is_twin(const FileRecord& record, const Entry& entry) {
 }
 
 // Returns true if the file's lines were shipped or skipped, or will be shipped from another file.
-// A file that was skipped as a copy of `lost` does not count.
+// Neither `lost` itself counts, nor a file that was skipped as its copy.
 bool RotationSearch::is_known(Entry& entry, const FileRecord* lost) {
   const StoredFile& file = entry.file;
   const std::vector<const FileRecord*> records = all_records();
@@ -389,7 +389,8 @@ bool RotationSearch::is_known(Entry& entry, const FileRecord* lost) {
     return each->examined == file.whole() && each->is_listed;
   };
   const auto is_its_twin = [&](const FileRecord* record) {
-    if (!is_twin(*record, entry) || (lost != nullptr && record->copy_of == lost->key)) return false;
+    if (lost != nullptr && (record == lost || record->copy_of == lost->key)) return false;
+    if (!is_twin(*record, entry)) return false;
     // A skipped copy has lines to ship if its original was truncated before the producer had seen them.
     const auto lacks_its_lines = [&](const FileRecord* original) {
       return original->key == record->copy_of && original->seen().place < file.whole().place;
