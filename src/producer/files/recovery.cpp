@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <list>
+#include <set>
 #include <utility>
 
 #include "producer/files/rotated_names.hpp"
@@ -98,8 +99,16 @@ void Recovery::recover(const std::vector<Log*>& logs) {
       searches.emplace_back(files_, table_, patterns_, *log).run(names.of_log(log->resolved));
   }
   names.forget();
+  // The archive app.1.log.gz may be found for both app.log and app.1.log. A match by content goes first.
+  std::set<FileId> continued;
+  for (const RotationSearch& search : searches) {
+    for (const RotationSearch::Find& find : search.finds()) {
+      if (find.lost != nullptr) continued.insert(find.file->info().id);
+    }
+  }
   for (RotationSearch& search : searches) {
     Log& log = search.log();
+    search.drop_later_rotations(continued);
     log.is_settled = search.is_current(names.of_log(log.resolved)) && carry_out(search);
   }
 }

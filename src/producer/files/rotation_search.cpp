@@ -71,6 +71,11 @@ void RotationSearch::run(std::vector<std::string> paths) {
     find.had_only_header = find.lost != nullptr && has_only_header(*find.lost, *find.file);
 }
 
+void RotationSearch::drop_later_rotations(const std::set<FileId>& ids) {
+  std::erase_if(finds_,
+                [&](const Find& find) { return find.lost == nullptr && ids.contains(find.file->info().id); });
+}
+
 bool RotationSearch::has_only_header(const Followed& lost, const StoredFile& file) {
   const Content seen = last_seen(lost);
   if (seen.place == file.whole().place) return false;

@@ -44,6 +44,7 @@ class RotationSearch {
   void run(std::vector<std::string> paths);
   // Returns true if the files are still as the search has found them. Otherwise a rotation is in progress.
   bool is_current(const std::vector<std::string>& paths);
+  void drop_later_rotations(const std::set<FileId>& ids);
 
   Log& log() const { return log_; }
   // The later rotations follow the lost files, from the oldest.
