@@ -251,7 +251,9 @@ Result<void> FactFinder::add_matches(Log& log, const Arrival& arrival, const Can
     match.was_contained = was_contained;
     if (arrival.is_current && has_been_replaced(record, log)) match.had_name = false;
     match.keeps_position = each->keeps_position;
-    if (!each->is_lost()) discount_if_older(match, record, arrival.seen);
+    // A truncated log is newer than its copy, and a file that replaces another may keep any time.
+    if (!each->is_lost() || (!each->is_displaced && !match.had_name))
+      discount_if_older(match, record, arrival.seen);
     if (each->is_lost()) {
       match.source = each->is_displaced ? Source::truncated : Source::missing;
     } else if (each->copied_in == look_.number) {
