@@ -62,7 +62,8 @@ bool is_rotated_copy(const Facts& facts, const Match& match) {
 
 // An editor or rsync has put a new file under the name of the record's file.
 bool replaces_in_place(const Facts& facts, const Match& match) {
-  if (match.source != Source::missing) return false;
+  // Without birth times, a removed file looks truncated once another one has its inode number.
+  if (match.source != Source::missing) return facts.name != Name::log && match.relation == Relation::same;
   // An editor may have changed the lines after the position.
   if (facts.name == Name::log)
     return match.has_all() || (!match.is_open && match.shared_bytes >= head_bytes_max);

@@ -111,8 +111,12 @@ Verdict classify_log(const Facts& facts, const Evidence& evidence) {
 // The file has nothing that `original` lacks.
 Verdict classify_copy(const Facts& facts, const Match* original) {
   // A user has copied a file, or copytruncate has not truncated the log yet.
-  if (!has_archive(facts) && facts.skipped_as != SkipReason::replacement)
-    return skip("copy", SkipReason::copy, original);
+  if (!has_archive(facts) && facts.skipped_as != SkipReason::replacement) {
+    Verdict verdict = skip("copy", SkipReason::copy, original);
+    // What the file has gained cannot be compared with a truncated original.
+    verdict.is_doubtful = facts.has_grown && original->source == Source::truncated && !original->shared_bytes;
+    return verdict;
+  }
   // gunzip may have written only the header that every file has.
   if (facts.name == Name::ambiguous && !facts.skipped_as && may_be_unfinished(facts))
     return wait("copy-being-unpacked");

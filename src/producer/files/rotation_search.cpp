@@ -331,6 +331,7 @@ void RotationSearch::find_later_rotations(std::int64_t since_ns) {
     if (!is_written_since(first, since_ns + 1)) continue;
     if (is_named_as_older(first, since_ns)) continue;
     if (!succeeds(first, first.file.read_end()) || first.file.whole().place == 0 || is_known(first)) continue;
+    if (may_be_short_copy(first)) continue;
     first.is_taken = true;
     Entry& entry = *find_longest_version(&first);
     Find find{.file = &entry.file, .content = {0, entry.file.whole().head, {}}};
@@ -344,6 +345,19 @@ void RotationSearch::find_later_rotations(std::int64_t since_ns) {
     }
     finds_.push_back(find);
   }
+}
+
+// A log that was truncated without a recognized copy may still have one, which is shorter and older than the log was.
+// The loss was reported, and the copy would only repeat lines.
+bool RotationSearch::may_be_short_copy(const Entry& entry) const {
+  const auto is_its_log = [&](const FileRecord& record) {
+    return record.path == log_.path && !record.is_ignored && entry.file.whole().place < record.size &&
+           entry.file.modified_ns() <= record.modified_ns;
+  };
+  return std::ranges::any_of(table_.former().of_log(log_.path),
+                             [&](const auto* each) { return is_its_log(*each); }) ||
+         std::ranges::any_of(log_.files,
+                             [&](const auto& each) { return each->is_lost() && is_its_log(each->record); });
 }
 
 // An edit gives an old rotation a new time, but its name still stands among those of the older ones. Numbers may

@@ -77,6 +77,7 @@ class RotationSearch {
   Entry* find_longest_version(Entry* entry);
   void find_later_rotations(std::int64_t since_ns);
   bool is_named_as_older(const Entry& entry, std::int64_t since_ns) const;
+  bool may_be_short_copy(const Entry& entry) const;
   bool is_twin(const FileRecord& record, const Entry& entry);
   bool is_known(Entry& entry, const FileRecord* lost = nullptr);
   bool is_in(const Seen& seen, const StoredFile& file);
