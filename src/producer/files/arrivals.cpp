@@ -178,7 +178,12 @@ bool Arrivals::continue_lost_records(Log& log, Need need) {
   };
   if (!has_lost_record()) return true;
   std::vector<Arrival> arrivals = arrivals_of(log, Scope::lost_records);
-  std::ranges::stable_sort(arrivals, std::greater(), [](const Arrival& each) { return each.seen.info.size; });
+  // A later rotation may share the header, so a file that lacks lines goes first only if it is a known copy.
+  const auto rank = [&](const Arrival& each) {
+    const bool is_copy = each.skipped != nullptr && each.skipped->record.copy_of != copy_of_nothing;
+    return std::pair(need == Need::part && is_copy, each.seen.info.size);
+  };
+  std::ranges::stable_sort(arrivals, std::greater(), rank);
   return std::ranges::all_of(arrivals, [&](Arrival& each) {
     return !has_lost_record() || judge(log, each, Scope::lost_records, need);
   });
