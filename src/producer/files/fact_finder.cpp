@@ -121,7 +121,6 @@ void add_facts_of_log(const Log& log, const Seen& seen, bool is_of_live_log, Fac
   }
   facts.predates_log = log.listing.current && seen.info.born_ns != 0 && seen.rotated_from.empty() &&
                        seen.info.born_ns < log.listing.current->info.born_ns;
-  facts.is_backdated = seen.info.modified_ns < static_cast<std::int64_t>(seen.info.born_ns);
   facts.is_dated =
       is_dated(name_of(seen.path), name_of(seen.rotated_from.empty() ? log.path : seen.rotated_from));
   facts.is_behind_link = is_link_to_rotation(log.path, log);
@@ -179,6 +178,7 @@ Result<Facts> FactFinder::facts_of(Log& log, Arrival& arrival, const Candidate& 
   const Seen seen{arrival.seen.path, candidate.info(), arrival.seen.rotated_from};
   Facts facts;
   facts.data_bytes = candidate.data_bytes();
+  facts.is_backdated = seen.info.modified_ns < static_cast<std::int64_t>(seen.info.born_ns);
   if (!log.was_looked_at)
     facts.first_look =
         lister_.is_new_to_patterns(log) ? Facts::FirstLook::of_pattern : Facts::FirstLook::of_new_log;

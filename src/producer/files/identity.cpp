@@ -170,8 +170,9 @@ Verdict classify_new_lines(const Facts& facts, const Evidence& evidence) {
   if (came_with_rotation) return ship("missed-rotation");
   // The log is a link, and its logger has begun the next file.
   if (facts.name == Name::ambiguous && facts.is_behind_link) return ship("behind-link");
-  // Another logger writes to a name such as app.1.log.
-  if (facts.name == Name::ambiguous) return {.rule = "own-log", .kind = Kind::ship_as_own_log};
+  // Another logger writes to a name such as app.1.log, unless a new log with the same header hides a rotation.
+  if (facts.name == Name::ambiguous && !(facts.is_log_continued && facts.predates_log))
+    return {.rule = "own-log", .kind = Kind::ship_as_own_log};
   // A logger writes to a file that was skipped.
   if (facts.has_grown) return facts.is_matched ? ship_after_log("grown") : ship("grown");
   const bool may_be_rotation = facts.is_beside_empty_log || facts.is_log_continued;

@@ -437,13 +437,13 @@ bool RotationSearch::is_in_listed_rotation(const StoredFile& file) {
 
 // A copy may be unfinished, or be a backup of a file that is still there.
 bool RotationSearch::is_in_open_file(const StoredFile& file) {
-  const auto is_in_unlisted = [&](const auto& each) {
-    if (each->is_listed || each->is_gone || each->is_displaced || each->is_missing) return false;
+  const auto is_in_known = [&](const auto& each) {
+    if (each->is_gone || each->is_displaced || each->is_missing) return false;
     if (each->file) return fits(*each->file, file.whole()).value_or(false);
-    return !each->gzip && is_in({each->record.path, each->info}, file);
+    return !each->is_listed && !each->gzip && is_in({each->record.path, each->info}, file);
   };
   return (log_.listing.current && is_in(*log_.listing.current, file)) || is_in_listed_rotation(file) ||
-         std::ranges::any_of(log_.files, is_in_unlisted);
+         std::ranges::any_of(log_.files, is_in_known);
 }
 
 }  // namespace bellwether::producer::files
