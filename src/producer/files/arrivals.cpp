@@ -31,6 +31,12 @@ bool ships_rest_of_lost_file(const Verdict& verdict) {
          (match->source == Match::Source::missing && !match->is_open);
 }
 
+// Returns true if the file may be another log, such as app.1.log, that begins with the same short header.
+bool may_be_other_log(const Facts& facts, const Match& match) {
+  return facts.name == Facts::Name::ambiguous && match.source == Match::Source::missing && !match.had_name &&
+         match.relation == Relation::longer && !match.has_full_head;
+}
+
 // A file that may be a log of its own is read after its own rotations, whatever their times.
 void put_before_own_log(Log& log, const Followed& rotation) {
   const std::string& own_path = rotation.record.own_path;
@@ -180,7 +186,8 @@ bool Arrivals::continue_lost_records(Log& log, Need need) {
   std::vector<Arrival> arrivals = arrivals_of(log, Scope::lost_records);
   // A later rotation may share the header, so a file that lacks lines goes first only if it is a known copy.
   const auto rank = [&](const Arrival& each) {
-    const bool is_copy = each.skipped != nullptr && each.skipped->record.copy_of != copy_of_nothing;
+    const bool is_copy = each.skipped != nullptr && each.skipped->record.copy_of != copy_of_nothing &&
+                         each.skipped->record.own_path.empty();
     return std::pair(need == Need::part && is_copy, each.seen.info.size);
   };
   std::ranges::stable_sort(arrivals, std::greater(), rank);
@@ -319,11 +326,8 @@ bool Arrivals::judge(Log& log, Arrival& arrival, Scope scope, Need need) {
     if (verdict.kind != Kind::continue_record) return true;
     // A file that differs after the position continues the record only if no copy does.
     if (!verdict.match->has_all() && (need == Need::all || verdict.match->had_name)) return true;
-    // Another log may begin with the same short header, so the stored rotations are searched first.
-    const bool may_be_other_log = facts->name == Facts::Name::ambiguous && !verdict.match->had_name &&
-                                  verdict.match->relation == Relation::longer &&
-                                  !verdict.match->has_full_head;
-    if (need == Need::all && may_be_other_log) return true;
+    // The stored rotations are searched first, because one of them may be the lost file itself.
+    if (need == Need::all && may_be_other_log(*facts, *verdict.match)) return true;
   }
   reports_.on_problem(seen.path, {});
   explain(seen, verdict);
@@ -457,6 +461,7 @@ Result<void> Arrivals::continue_record(Followed& lost, const Arrival& arrival, C
   } else {
     record.size = 0;
   }
+  if (record.own_path.empty() && may_be_other_log(facts, match)) record.own_path = arrival.own_path;
   lost.info = candidate.info();
   if (!match.had_name) {
     // A copy has the time at which it was made. That tells something only if the record may have been a header.
