@@ -22,13 +22,18 @@ bool is_same_inode(const FileRecord& record, const FileInfo& info) {
 }
 
 // A later rotation changes a file's number, but neither its date nor the rest of its name. Returns true if the record's
-// rotated file cannot have got this file's name.
+// file cannot have got this file's name.
 bool is_of_other_series(const FileRecord& record, const StoredFile& file) {
   const std::string name = name_of(record.path);
   const std::string other = name_of(file.plain_path());
-  if (record.path == record.log || names_before_rotation(name).empty() || other == name ||
-      std::ranges::contains(names_before_rotation(other), name))
-    return false;
+  const std::vector<std::string> before = names_before_rotation(other);
+  if (other == name || std::ranges::contains(before, name)) return false;
+  // app.1.log.2 is a rotation of app.1.log, and not of app.log.
+  if (record.path == record.log)
+    return std::ranges::any_of(before, [&](const std::string& each) {
+      return has_same_extension(each, name) && std::ranges::contains(names_before_rotation(each), name);
+    });
+  if (names_before_rotation(name).empty()) return false;
   return is_dated(name, name_of(record.log)) || !differ_in_digits(name, other);
 }
 
