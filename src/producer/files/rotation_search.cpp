@@ -257,8 +257,9 @@ RotationSearch::Entry* RotationSearch::find_file_of(const Followed& lost) {
     if (has_time && !fitting.empty()) continue;
     const std::int64_t since_ns = has_time ? record.modified_ns : static_cast<std::int64_t>(record.born_ns);
     if (!is_written_since(entry, since_ns) || !has(entry, seen) || !has(entry, record.content)) continue;
+    // An edit gives an old rotation a new time, and the edited file is skipped as a replacement.
     const auto has_shipped_it = [&](const FileRecord* other) {
-      return !other->is_ignored && is_twin(*other, entry);
+      return (!other->is_ignored || other->skip_reason == SkipReason::replacement) && is_twin(*other, entry);
     };
     const bool is_longer = entry.file.whole().place > seen.place;
     if (is_longer &&
