@@ -113,7 +113,7 @@ Verdict classify_copy(const Facts& facts, const Match* original) {
   // A user has copied a file, or copytruncate has not truncated the log yet.
   if (!has_archive(facts) && facts.skipped_as != SkipReason::replacement) {
     Verdict verdict = skip("copy", SkipReason::copy, original);
-    // What the file has gained cannot be compared with a truncated original.
+    // The file's new lines cannot be compared with a truncated original.
     verdict.is_doubtful = facts.has_grown && original->source == Source::truncated && !original->shared_bytes;
     return verdict;
   }
@@ -170,8 +170,10 @@ Verdict classify_new_lines(const Facts& facts, const Evidence& evidence) {
   if (came_with_rotation) return ship("missed-rotation");
   // The log is a link, and its logger has begun the next file.
   if (facts.name == Name::ambiguous && facts.is_behind_link) return ship("behind-link");
-  // Another logger writes to a name such as app.1.log, unless a new log with the same header hides a rotation.
-  if (facts.name == Name::ambiguous && !(facts.is_log_continued && facts.predates_log))
+  // A new log with the same header looks like a copy of the former one, but only a mirror keeps the files' times.
+  const bool is_hidden_rotation = facts.is_log_continued && facts.predates_log && !facts.is_backdated;
+  // Another logger writes to a name such as app.1.log.
+  if (facts.name == Name::ambiguous && !is_hidden_rotation)
     return {.rule = "own-log", .kind = Kind::ship_as_own_log};
   // A logger writes to a file that was skipped.
   if (facts.has_grown) return facts.is_matched ? ship_after_log("grown") : ship("grown");

@@ -358,7 +358,7 @@ void RotationSearch::find_later_rotations(std::int64_t since_ns) {
 bool RotationSearch::may_be_short_copy(const Entry& entry) const {
   const auto is_its_log = [&](const FileRecord& record) {
     return record.path == log_.path && !record.is_ignored && entry.file.whole().place < record.size &&
-           entry.file.modified_ns() <= record.modified_ns;
+           !is_at_or_after(entry.file.modified_ns(), record.modified_ns + 1);
   };
   return std::ranges::any_of(table_.former().of_log(log_.path),
                              [&](const auto* each) { return is_its_log(*each); }) ||

@@ -164,6 +164,20 @@ TEST_F(StoredRotations, AreFoundIfTheLogWasMissingAtTheStopAfterItsFirstRotation
   EXPECT_THAT(shipping.log, ElementsAre("one", "two", "three"));
 }
 
+// A gzip header has only whole seconds, so a later rotation can look older than the log that was lost.
+TEST_F(StoredRotations, AreShippedIfTheirTimeIsTheSecondOfTheLostLog) {
+  constexpr std::int64_t second_ns = 1'000'000'000;
+  files.append(app, "a long first line\n");
+  files.modified_ns(app) = 5 * second_ns + 1;
+  ship();
+  shipping.kill();
+  files.create(app);
+  files.append(app + ".1.gz", gzipped("two\n"));
+  files.modified_ns(app + ".1.gz") = 5 * second_ns;
+  write(app, "three\n");
+  EXPECT_THAT(shipping.log, ElementsAre("a long first line", "two", "three"));
+}
+
 // Log4j's archive gets the time of the rotation, which for a quiet log is long after its last line.
 TEST_F(StoredRotations, ThatAreShortAreKnownOnceWhateverTheirTime) {
   constexpr std::int64_t day_ns = 86'400'000'000'000;
