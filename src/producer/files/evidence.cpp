@@ -14,9 +14,10 @@ bool is_lost(const Match& match) {
 }
 
 // gzip may already be compressing the log that gunzip has left, so that an archive is there again.
-bool has_left_archive(const Facts& facts) {
-  return facts.archive == Archive::was_removed ||
-         (facts.name == Name::log && facts.is_backdated && facts.archive != Archive::none);
+bool has_left_archive(const Facts& facts, const Match& match) {
+  if (facts.archive == Archive::was_removed) return true;
+  return facts.name == Name::log && facts.is_backdated && facts.archive != Archive::none &&
+         match.relation == Relation::same;
 }
 
 // ---- how much a match proves
@@ -28,7 +29,7 @@ bool is_long(const Facts& facts, const Match& match) {
 
 // Returns true if gunzip, `cp -p` or an editor seems to have brought the record's file back.
 bool has_come_back(const Facts& facts, const Match& match) {
-  if (match.had_name && has_left_archive(facts)) return true;
+  if (match.had_name && has_left_archive(facts, match)) return true;
   if (facts.name == Name::log) return false;
   const bool is_restored = facts.archive != Archive::none || facts.is_backdated;
   if (is_restored && match.is_contained) return true;
@@ -125,7 +126,7 @@ bool is_extended(const Facts& facts, const Match& match) {
 
 bool is_unpacked(const Facts& facts, const Match& match) {
   if (!match.had_name || !match.shared_bytes) return false;
-  if (has_left_archive(facts)) return true;
+  if (has_left_archive(facts, match)) return true;
   return match.is_open && match.source == Source::missing && match.shared_bytes >= head_bytes_max;
 }
 

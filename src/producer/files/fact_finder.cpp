@@ -119,6 +119,8 @@ void add_facts_of_log(const Log& log, const Seen& seen, bool is_of_live_log, Fac
     facts.may_have_rotated = false;
     facts.is_log_continued = unmoved->is_stale;
   }
+  facts.is_newer_than_log = unmoved != nullptr && unmoved->record.modified_ns != 0 &&
+                            seen.info.modified_ns > unmoved->record.modified_ns;
   facts.predates_log = log.listing.current && seen.info.born_ns != 0 && seen.rotated_from.empty() &&
                        seen.info.born_ns < log.listing.current->info.born_ns;
   facts.is_dated =
@@ -251,8 +253,8 @@ Result<void> FactFinder::add_matches(Log& log, const Arrival& arrival, const Can
     match.was_contained = was_contained;
     if (arrival.is_current && has_been_replaced(record, log)) match.had_name = false;
     match.keeps_position = each->keeps_position;
-    // A truncated log is newer than its copy, and a file that replaces another may keep any time.
-    if (!each->is_lost() || (!each->is_displaced && !match.had_name))
+    // A truncated log is newer than its copy, and so is a log that was touched. Only a short match needs the time.
+    if (!each->is_lost() || (!each->is_displaced && !match.had_name && !match.has_full_head))
       discount_if_older(match, record, arrival.seen);
     if (each->is_lost()) {
       match.source = each->is_displaced ? Source::truncated : Source::missing;

@@ -103,6 +103,8 @@ struct Facts {
   bool is_log_continued = false;
   // The file's last change lies before its birth, as gunzip and `cp -p` leave it.
   bool is_backdated = false;
+  // The file's last change lies after that of the log at the previous look, so the file is no old rotation.
+  bool is_newer_than_log = false;
   // The file is a rotation of a rotated file, as worker.1.log.1 is.
   bool is_second_rotation = false;
   // The file was born before the one that has the log's name, so it is no copy that was made after that rotation.

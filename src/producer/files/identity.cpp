@@ -170,8 +170,9 @@ Verdict classify_new_lines(const Facts& facts, const Evidence& evidence) {
   if (came_with_rotation) return ship("missed-rotation");
   // The log is a link, and its logger has begun the next file.
   if (facts.name == Name::ambiguous && facts.is_behind_link) return ship("behind-link");
-  // A new log with the same header looks like a copy of the former one, but only a mirror keeps the files' times.
-  const bool is_hidden_rotation = facts.is_log_continued && facts.predates_log && !facts.is_backdated;
+  // A new log with a long header looks like a copy of the former one, whose rotation then has that header too.
+  const bool is_hidden_rotation = facts.is_log_continued && facts.predates_log && !facts.is_backdated &&
+                                  std::ranges::contains(facts.matches, true, &Match::has_full_head);
   // Another logger writes to a name such as app.1.log.
   if (facts.name == Name::ambiguous && !is_hidden_rotation)
     return {.rule = "own-log", .kind = Kind::ship_as_own_log};
@@ -180,6 +181,8 @@ Verdict classify_new_lines(const Facts& facts, const Evidence& evidence) {
   const bool may_be_rotation = facts.is_beside_empty_log || facts.is_log_continued;
   // The log was empty or was replaced by an equal file, which can hide a rotation.
   if (may_be_rotation && !facts.is_backdated) return ship("possible-rotation");
+  // rsync or `cp -p` has brought a rotation, and brings the new log later or writes it in place.
+  if (facts.is_backdated && facts.is_newer_than_log) return ship("mirrored-rotation");
   // Somebody has put a file beside a log that was not rotated.
   return skip_and_report_if(may_be_rotation || facts.skipped_as || facts.is_second_rotation, "stray",
                             SkipReason::stray);

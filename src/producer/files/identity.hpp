@@ -55,6 +55,7 @@ constexpr auto rule_names = std::to_array<std::string_view>({"old-next-file",
                                                              "own-log",
                                                              "grown",
                                                              "possible-rotation",
+                                                             "mirrored-rotation",
                                                              "stray"});
 
 // A name that rule_names lacks does not compile.

@@ -28,10 +28,11 @@ bool is_of_other_series(const FileRecord& record, const StoredFile& file) {
   const std::string other = name_of(file.plain_path());
   const std::vector<std::string> before = names_before_rotation(other);
   if (other == name || std::ranges::contains(before, name)) return false;
-  // app.1.log.2 is a rotation of app.1.log, and not of app.log.
+  // app.1.log.2 is a rotation of app.1.log, and not of app.log, unless that is a link to app.1.log.
   if (record.path == record.log)
     return std::ranges::any_of(before, [&](const std::string& each) {
-      return has_same_extension(each, name) && std::ranges::contains(names_before_rotation(each), name);
+      return each != name_of(record.target) && has_same_extension(each, name) &&
+             std::ranges::contains(names_before_rotation(each), name);
     });
   if (names_before_rotation(name).empty()) return false;
   return is_dated(name, name_of(record.log)) || !differ_in_digits(name, other);
@@ -339,18 +340,28 @@ void RotationSearch::find_later_rotations(std::int64_t since_ns) {
     if (!succeeds(first, first.file.read_end()) || first.file.whole().place == 0 || is_known(first)) continue;
     if (may_be_short_copy(first)) continue;
     first.is_taken = true;
-    Entry& entry = *find_longest_version(&first);
-    Find find{.file = &entry.file, .content = {0, entry.file.whole().head, {}}};
-    // A file that was given up as lost may turn up after all.
-    for (const FileRecord* former : table_.former().of_log(log_.path)) {
-      const bool was_unfinished = is_current_by_name(*former) || former->size > former->content.place;
-      if (former->is_ignored || !was_unfinished || former->content.place <= find.content.place) continue;
-      if (!has(entry, former->seen()) || !has(entry, former->content)) continue;
-      find.content = {former->content.place, find.content.head, former->content.tail};
-      find.is_inside_line = former->is_inside_line;
-    }
-    finds_.push_back(find);
+    finds_.push_back(find_unshipped_part(*find_longest_version(&first)));
   }
+}
+
+RotationSearch::Find RotationSearch::find_unshipped_part(Entry& entry) {
+  Find find{.file = &entry.file, .content = {0, entry.file.whole().head, {}}};
+  // A file that was given up as lost may turn up after all.
+  for (const FileRecord* former : table_.former().of_log(log_.path)) {
+    const bool was_unfinished = is_current_by_name(*former) || former->size > former->content.place;
+    if (former->is_ignored || !was_unfinished || former->content.place <= find.content.place) continue;
+    if (!has(entry, former->seen()) || !has(entry, former->content)) continue;
+    find.content = {former->content.place, find.content.head, former->content.tail};
+    find.is_inside_line = former->is_inside_line;
+  }
+  // The log's record may have moved to a user's backup, which is the beginning of the real rotation.
+  for (const auto& each : log_.files) {
+    const Content seen = last_seen(*each);
+    if (each->is_gone || each->is_lost() || each->is_current || each->record.is_ignored) continue;
+    if (seen.place >= head_bytes_max && seen.place > find.content.place && has(entry, seen))
+      find = {.file = &entry.file, .content = seen};
+  }
+  return find;
 }
 
 // A log that was truncated without a recognized copy may still have one, which is shorter and older than the log was.

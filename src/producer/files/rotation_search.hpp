@@ -76,6 +76,7 @@ class RotationSearch {
   Entry* find_short_copy_of(const Followed& lost);
   Entry* find_longest_version(Entry* entry);
   void find_later_rotations(std::int64_t since_ns);
+  Find find_unshipped_part(Entry& entry);
   bool is_named_as_older(const Entry& entry, std::int64_t since_ns) const;
   bool may_be_short_copy(const Entry& entry) const;
   bool is_twin(const FileRecord& record, const Entry& entry);

@@ -178,6 +178,30 @@ TEST_F(StoredRotations, AreShippedIfTheirTimeIsTheSecondOfTheLostLog) {
   EXPECT_THAT(shipping.log, ElementsAre("a long first line", "two", "three"));
 }
 
+TEST_F(StoredRotations, RepeatNothingOfABackupBesideTheLog) {
+  const std::string first(head_bytes_max, 'a');
+  shipping.options.limits = {4096, 4096};
+  write(app, first + "\n");
+  files.copy(app, app + "-20270101");
+  ship();
+  shipping.kill();
+  files.append(app, "two\n");
+  compress_to(app + ".1.gz");
+  write(app, "three\n");
+  EXPECT_THAT(shipping.log, ElementsAre(first, "two", "three"));
+}
+
+TEST_F(StoredRotations, ContinueAMirroredLogThatWasTouched) {
+  const std::string first(head_bytes_max, 'a');
+  shipping.options.limits = {4096, 4096};
+  ship_and_stop(first + "\n");
+  files.append(app + ".1", first + "\ntwo\n");
+  files.modified_ns(app + ".1") = 1;
+  files.create(app);
+  ship();
+  EXPECT_THAT(shipping.log, ElementsAre(first, "two"));
+}
+
 // Log4j's archive gets the time of the rotation, which for a quiet log is long after its last line.
 TEST_F(StoredRotations, ThatAreShortAreKnownOnceWhateverTheirTime) {
   constexpr std::int64_t day_ns = 86'400'000'000'000;

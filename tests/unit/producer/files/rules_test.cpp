@@ -143,6 +143,12 @@ class RuleOfIdentity : public LogFolder, public testing::WithParamInterface<std:
          files.append(rotated, line('d')), files.append(app, line('e'));
        }, "abcde"}},
       {"possible-rotation", {[&] { start_with(""), files.append(rotated, line('a')); }, "a"}},
+      {"mirrored-rotation", {[&] {
+         shipping.options.files.patterns = {app};
+         start_with(line('a'));
+         files.append("/source", line('b')), files.copy("/source", rotated);
+         files.modified_ns(rotated) = files.modified_ns("/source");
+       }, "ab"}},
       {"stray", {[&] {
          shipping.options.files.patterns = {app};
          start_with(line('a')), files.append(rotated, line('x'));
