@@ -93,7 +93,9 @@ bool is_copy_of_missing(const Facts& facts, const Match& match) {
 bool is_copy_of_truncated(const Facts& facts, const Match& match) {
   // A file that was skipped for another reason than being this log's copy needs more than the header.
   if (facts.skipped_as == SkipReason::replacement) return match.was_contained && match.has_all();
-  if (!match.was_contained && (facts.skipped_as || match.keeps_position)) return match.has_all();
+  // So does the file of another log, such as app.1.log.
+  if (!match.was_contained && (facts.skipped_as || match.keeps_position || facts.name == Name::log))
+    return match.has_all();
   return match.shared_bytes || match.is_contained;
 }
 

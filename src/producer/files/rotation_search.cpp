@@ -367,14 +367,18 @@ RotationSearch::Find RotationSearch::find_unshipped_part(Entry& entry) {
 // A log that was truncated without a recognized copy may still have one, which is shorter and older than the log was.
 // The loss was reported, and the copy would only repeat lines.
 bool RotationSearch::may_be_short_copy(const Entry& entry) const {
-  const auto is_its_log = [&](const FileRecord& record) {
-    return record.path == log_.path && !record.is_ignored && entry.file.whole().place < record.size &&
-           !is_at_or_after(entry.file.modified_ns(), record.modified_ns + 1);
+  const std::vector<std::string> names = names_before_rotation(name_of(entry.file.plain_path()));
+  const auto is_its_log = [&](const FileRecord& record, std::uint64_t size, std::int64_t modified_ns) {
+    const bool has_name = record.path == log_.path ||
+                          (is_current_by_name(record) && std::ranges::contains(names, name_of(record.path)));
+    return has_name && !record.is_ignored && entry.file.whole().place < std::max(record.size, size) &&
+           !is_at_or_after(entry.file.modified_ns(), std::max(record.modified_ns, modified_ns) + 1);
   };
   return std::ranges::any_of(table_.former().of_log(log_.path),
-                             [&](const auto* each) { return is_its_log(*each); }) ||
-         std::ranges::any_of(log_.files,
-                             [&](const auto& each) { return each->is_lost() && is_its_log(each->record); });
+                             [&](const auto* each) { return is_its_log(*each, 0, 0); }) ||
+         std::ranges::any_of(log_.files, [&](const auto& each) {
+           return each->is_lost() && is_its_log(each->record, each->examined.place, each->examined_ns);
+         });
 }
 
 // An edit gives an old rotation a new time, but its name still stands among those of the older ones. Numbers may
