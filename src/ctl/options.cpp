@@ -518,6 +518,8 @@ std::string mistake_among_flags(const Options& options) {
   if (options.registry) {
     if (const auto url = parse_registry_url(*options.registry); !url) return url.error().what;
   }
+  if (options.job_topics.size() > 1 && options.log.reader.empty())
+    return "several topics need the --group that takes their jobs";
   if (options.removes_host && options.key.empty()) return "--remove needs the NAME of a host";
   if (options.command != Command::restore) return mistake_in(options.service);
   const bool has_topic = !options.log_limit.log.empty();

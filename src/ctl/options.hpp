@@ -187,6 +187,11 @@ struct Options {
   bool leaves_running = false;
   std::uint32_t parallel = 1;                           // work
   std::optional<std::chrono::milliseconds> time_limit;  // work
+  // `work` serves these topics in the order of their priority.
+  std::vector<std::string> job_topics;
+  // These are the flags `--pause` and `--resume` of `queue`.
+  bool pauses = false;
+  bool resumes = false;
 
   std::string redrive_to;  // empty: each job's own topic
   bool discards_letters = false;

@@ -137,6 +137,7 @@ void fields(auto& io, Is<JobsAnswer> auto& answer) {
   io.field("jobs", answer.jobs);
   io.optional("refused", answer.refused);
   io.optional("why", answer.why_refused);
+  io.optional("log", answer.topic);
   fields(io, answer.messages);
 }
 

@@ -308,6 +308,10 @@ void fields(auto& io, Is<JobsRequest> auto& call) {
   io.require(call.delay_ms.value_or(0) <= job_delay_ms_max, "the delay is longer than an hour", "shorten it");
   io.optional("unstarted", call.is_unstarted);
   io.optional("holder", call.holder);
+  io.optional("later_logs", call.later_topics);
+  io.require(call.later_topics.size() < topics_per_take_max &&
+                 std::ranges::all_of(call.later_topics, [](const auto& name) { return is_log_name(name); }),
+             "\"later_logs\" is not a list of up to 7 topic names", "list fewer or other topics");
   io.body(call.group);
   io.require(command::is_group_name(call.group.text()), "the body is not the name of a group",
              "the name of a group has 1 to 255 bytes");

@@ -44,6 +44,17 @@ std::optional<std::int64_t> reset_duration_ms(std::string_view text) {
   return static_cast<std::int64_t>(std::min(*total_ms, longest_ms));
 }
 
+// Parses a rate such as `10/s`, and returns it per hour.
+std::optional<std::uint64_t> rate_per_hour(std::string_view text) {
+  constexpr std::uint64_t per_hour_max = std::uint64_t{1'000'000} * 3'600;
+  std::uint64_t count = 0;
+  const char* end = std::from_chars(text.data(), text.data() + text.size(), count).ptr;
+  const std::string_view unit = text.substr(static_cast<std::size_t>(end - text.data()));
+  const std::uint64_t periods = unit == "/s" ? 3'600 : unit == "/m" ? 60 : unit == "/h" ? 1 : 0;
+  if (count == 0 || periods == 0 || count > per_hour_max / periods) return std::nullopt;
+  return count * periods;
+}
+
 // Returns what the value has to be, or nullopt if it is valid.
 std::optional<std::string> refuse_group_value(const ConfigDefinition& definition, std::string_view value) {
   if (value.size() > group_config_bytes_max) return "at most 255 bytes long";
@@ -55,6 +66,8 @@ std::optional<std::string> refuse_group_value(const ConfigDefinition& definition
     return "the name of a topic that does not begin with __";
   if (definition.name == dead_letter_source_config && !value.empty() && !is_log_name(value))
     return "the name of a topic";
+  if (definition.name == delivery_rate_config && !value.empty() && !rate_per_hour(value))
+    return "a whole number with /s, /m or /h, from 1/h to 1000000/s";
   return definition.refuse(value);
 }
 
@@ -80,12 +93,16 @@ std::span<const ConfigDefinition> group_config_definitions() {
       bounded("share.delivery.count.limit", "5", 2, share_attempts_max,
               "A record fails after this many attempts."),
       bounded(delivery_delay_config, "0", 0, 604'800'000, "A record waits this long after its append."),
+      {delivery_paused_config, boolean, "false", "Whether the group delivers nothing."},
+      {delivery_rate_config, text, "", "The group begins at most this many attempts, such as 10/s."},
       {failed_records_config, text, "skip",
        "What happens to a record that has run out of attempts, and gets no dead letter.", 0, "retry, skip"},
       bounded("share.heartbeat.interval.ms", "5000", 5'000, 15'000, "How often a member sends a heartbeat."),
       {"share.isolation.level", text, "read_committed",
        "Whether records of open and aborted transactions are delivered.", 0,
        "read_committed, read_uncommitted"},
+      {order_config, text, "none", "Whether records with the same key run one at a time, in their order.", 0,
+       "key, none"},
       bounded("share.partition.max.record.locks", "2000", 100, share_window_max,
               "The size of a partition's window, which share.window.mode measures."),
       bounded("share.record.lock.duration.ms", "30000", 1'000, 3'600'000,
@@ -145,7 +162,15 @@ bool sets_window_mode(std::string_view edits) {
 
 bool sets_kept_jobs_configs(std::string_view edits) {
   return edits.contains(std::string(failed_records_config) + '=') ||
-         edits.contains(std::string(dead_letter_source_config) + '=');
+         config_ignored_before_kept_jobs(edits).has_value();
+}
+
+std::optional<std::string_view> config_ignored_before_kept_jobs(std::string_view edits) {
+  for (const std::string_view name :
+       {dead_letter_source_config, order_config, delivery_rate_config, delivery_paused_config}) {
+    if (edits.contains(std::string(name) + '=')) return name;
+  }
+  return std::nullopt;
 }
 
 std::string edits_for_http_group(std::string_view configs) {
@@ -189,6 +214,9 @@ ShareSettings::ShareSettings(std::string_view configs) {
   backoff_ms_max = static_cast<std::uint32_t>(integer(retry_backoff_max_config));
   worker_locks_max = static_cast<std::uint32_t>(integer(worker_limit_config));
   delay_ms = static_cast<std::uint32_t>(integer(delivery_delay_config));
+  orders_by_key = text(order_config) == "key";
+  attempts_per_hour = rate_per_hour(text(delivery_rate_config)).value_or(0);
+  is_paused = ascii::equals_ignoring_case(text(delivery_paused_config), "true");
 }
 
 std::uint32_t ShareSettings::backoff_after(std::uint8_t ended_attempts) const {

@@ -33,6 +33,10 @@ constexpr std::string_view window_mode_config = "share.window.mode";
 // Kafka lacks the last two configs, and they need state::kept_jobs_level. The second one is a config of a topic.
 constexpr std::string_view failed_records_config = "share.failed.records";
 constexpr std::string_view keep_unfinished_config = "share.keep.unfinished";
+// Kafka lacks these three configs as well, and they need state::kept_jobs_level (docs/internals/job-order.md).
+constexpr std::string_view order_config = "share.order";
+constexpr std::string_view delivery_rate_config = "share.delivery.rate";
+constexpr std::string_view delivery_paused_config = "share.delivery.paused";
 
 // `bellwetherctl redrive` commits as the consumer group whose name is that of the share group with this ending.
 constexpr std::string_view redrive_group_suffix = ".redrive";
@@ -52,6 +56,8 @@ tl::expected<std::string, std::string> group_config_edit(std::string_view name,
 bool sets_job_configs(std::string_view edits);
 bool sets_window_mode(std::string_view edits);
 bool sets_kept_jobs_configs(std::string_view edits);
+// Returns the name of a config that the edits set, and that a leader of 0.3.0 would store and then ignore.
+std::optional<std::string_view> config_ignored_before_kept_jobs(std::string_view edits);
 // Returns the edits for a group that a `take` creates: those of its defaults that these configs lack (QU23).
 std::string edits_for_http_group(std::string_view configs);
 namespace command {
@@ -95,6 +101,11 @@ struct ShareSettings {
   std::uint32_t worker_locks_max = 0;
   std::uint32_t delay_ms = 0;
   std::uint32_t backoff_ms_max = 0;
+  // A record is delivered only when all earlier records of its partition with the same key are done (OR1).
+  bool orders_by_key = false;
+  // The group begins at most this many attempts in an hour, unless the value is 0 (PA1).
+  std::uint64_t attempts_per_hour = 0;
+  bool is_paused = false;
 };
 
 // Returns true if a topic with these configs has errors.deadletterqueue.group.enable=true (QU11).

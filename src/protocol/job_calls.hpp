@@ -15,6 +15,7 @@ namespace bellwether {
 
 // This bounds the jobs of one `take`, and the receipts of any other call.
 constexpr std::uint32_t jobs_per_call_max = 100;
+constexpr std::size_t topics_per_take_max = 8;
 constexpr std::uint64_t job_wait_ms_max = 60'000;
 constexpr std::uint64_t job_delay_ms_max = 3'600'000;
 constexpr std::size_t job_reason_bytes_max = 256;

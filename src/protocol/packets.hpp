@@ -219,6 +219,8 @@ struct JobsRequest {
   // The worker has not begun the jobs that it releases, so their attempts do not count.
   bool is_unstarted = false;
   std::uint64_t holder = 0;
+  // A `take` serves these topics, in this order, while `topic` has no available job (PA3).
+  std::vector<std::string> later_topics = {};
 };
 struct StatusRequest {};
 struct MembersRequest {};
@@ -292,6 +294,8 @@ struct JobsAnswer {
   // The action did not apply to these receipts. The text has the reason for the first one.
   std::vector<std::string> refused = {};
   std::string why_refused = {};
+  // The jobs belong to this topic. The name is empty unless the `take` has listed several.
+  std::string topic = {};
 };
 // Where the answer to a ReadRequest goes on.
 struct ReadPlace {

@@ -1,5 +1,9 @@
 #include "service/service.hpp"
 
+#include <algorithm>
+#include <string_view>
+#include <vector>
+
 #include "protocol/error_answer.hpp"
 #include "service/group_members.hpp"
 #include "service/store_service.hpp"
@@ -19,15 +23,22 @@ void Service::move_leader(NodeId member, const GrantPtr& grant, OnAnswered done)
 // Adding a topic to a group is like joining it by Kafka's protocol, which needs all topics that its members read.
 std::optional<ErrorAnswer> Service::refuse_jobs(const JobsRequest& request, const GrantPtr& grant) {
   if (auto denial = refuse(grant, OfGroup{request.group.text()})) return denial;
-  if (auto denial = refuse(grant, OfTopic{access::Right::view, request.topic})) return denial;
+  std::vector<std::string_view> names{request.topic};
+  names.append_range(request.later_topics);
+  for (const std::string_view name : names) {
+    if (auto denial = refuse(grant, OfTopic{access::Right::view, name})) return denial;
+  }
   const auto assigned_topics = assigned_topics_at(*this);
   if (!grant || request.action != JobsRequest::Action::take || store() == nullptr || !assigned_topics)
     return std::nullopt;
   const state::ConsumerGroups groups = store()->snapshot().readers();
   const state::ConsumerGroup* group = groups.find(request.group.text());
-  const state::Topic* topic = logs()->logs().find(request.topic);
-  if (group == nullptr || !group->is_share() || group->members() == 0 || topic == nullptr ||
-      group->find(topic->partitions.front()) != nullptr)
+  const auto is_new_to_group = [&](std::string_view name) {
+    const state::Topic* topic = logs()->logs().find(name);
+    return topic != nullptr && group->find(topic->partitions.front()) == nullptr;
+  };
+  if (group == nullptr || !group->is_share() || group->members() == 0 ||
+      std::ranges::none_of(names, is_new_to_group))
     return std::nullopt;
   for (const std::string& name : assigned_topics(*group).topics) {
     if (refuse(grant, OfTopic{access::Right::view, name}))

@@ -16,7 +16,7 @@ bellwether_layer(kafka
     share/share_describe.cpp share/share_fetch.cpp share/share_group.cpp
     share/share_heartbeat.cpp share/share_members.cpp share/share_messages.cpp share/share_partition.cpp share/share_queue.cpp
     share/share_record.cpp share/share_resets.cpp share/share_sessions.cpp share/letter_queue.cpp share/write_queue.cpp
-    share/queue_watch.cpp
+    share/queue_watch.cpp share/record_keys.cpp share/share_order.cpp share/queue_dispatch.cpp
   DEPENDS service base access protocol state records transport
   LIBRARIES bellwether_re2)
 

@@ -88,5 +88,7 @@ constexpr std::size_t share_write_bytes_max = std::size_t{64} * 1024;
 // No fresh records are delivered while the windows of a group, or those of all groups, have this many.
 constexpr std::size_t share_group_window_records_max = 1'000'000;
 constexpr std::size_t share_window_records_max = 4'000'000;
+// A leader remembers the spent credit of this many share groups that it had to drop (PA1).
+constexpr std::size_t share_dropped_credits_max = 1'000;
 
 }  // namespace bellwether::kafka::limits

@@ -4,6 +4,7 @@
 
 #include "api/problems/failing_jobs.hpp"
 #include "protocol/group_configs.hpp"
+#include "protocol/topic_name.hpp"
 #include "state/group_progress.hpp"
 
 namespace bellwether::problems {
@@ -221,10 +222,7 @@ bool is_overtaken(const state::ConsumerGroup& group, const state::CommittedOffse
 }
 
 std::chrono::milliseconds longest_job_of(const state::ConsumerGroup& group) {
-  const ShareSettings settings(group.configs());
-  const auto last_retry = static_cast<std::uint8_t>(settings.attempts - 1);
-  return settings.attempts *
-         std::chrono::milliseconds(std::int64_t{settings.lock_ms} + settings.backoff_after(last_retry));
+  return ShareSettings(group.configs()).attempts * longest_quiet_of(group);
 }
 
 bool may_have_http_workers(const state::ConsumerGroup& group, const TopicFacts& facts) {
@@ -234,7 +232,24 @@ bool may_have_http_workers(const state::ConsumerGroup& group, const TopicFacts& 
 std::chrono::milliseconds longest_quiet_of(const state::ConsumerGroup& group) {
   const ShareSettings settings(group.configs());
   const auto last_retry = static_cast<std::uint8_t>(settings.attempts - 1);
-  return std::chrono::milliseconds(std::int64_t{settings.lock_ms} + settings.backoff_after(last_retry));
+  std::int64_t pause_ms = settings.backoff_after(last_retry);
+  // After a failover, an ordered group waits for the locks of the former leader (OR4).
+  if (settings.orders_by_key) pause_ms = std::max<std::int64_t>(pause_ms, settings.lock_ms);
+  if (settings.attempts_per_hour > 0)
+    pause_ms += static_cast<std::int64_t>(3'600'000 / settings.attempts_per_hour);
+  return std::chrono::milliseconds(settings.lock_ms + pause_ms);
+}
+
+bool advise_resuming(const state::ConsumerGroup& group, Problem& stall) {
+  if (!group.is_share() || !ShareSettings(group.configs()).is_paused) return false;
+  stall.summary += ", because it is paused";
+  stall.advice = "Its workers get no jobs until you resume it:";
+  // The command `queue` takes only names that a topic may have.
+  stall.command =
+      is_log_name(group.name())
+          ? command_on("queue", group.name(), "--resume")
+          : command_on("group", group.name(), "--config " + std::string(delivery_paused_config) + "=");
+  return true;
 }
 
 // A reset empties the window, so --shift +1 would repeat the jobs that were finished after the start.
@@ -248,6 +263,7 @@ void advise_workers(const state::ConsumerGroup& group, const state::CommittedOff
     stall.command = command_on("group", group.name(), "--topic " + stall.topic + " --remove");
     return;
   }
+  if (advise_resuming(group, stall)) return;
   stall.inspect.clear();
   if (state::ShareWindow::decode(start.text()).awaiting_letters() > 0) {
     stall.summary += ", and failed jobs wait for their dead letters";
@@ -264,12 +280,14 @@ void advise_workers(const state::ConsumerGroup& group, const state::CommittedOff
     stall.command = command_on("group", group.name(), "--jobs");
     return;
   }
+  const ShareSettings settings(group.configs());
+  if (settings.orders_by_key) stall.summary += ", and later jobs with the same key wait for that job";
   stall.advice =
       std::string(group.members() == 0 ? "Start workers if none is running. " : "") +
       "Check the workers' logs, and restart a worker that hangs or keeps renewing a lock. A reset would "
       "repeat finished jobs. To see the workers and their running jobs:";
   // The plain view lists the members, which explains a stall unless jobs pass each other or the workers use HTTP.
-  const bool needs_list = group.members() == 0 || ShareSettings(group.configs()).counts_unfinished;
+  const bool needs_list = group.members() == 0 || settings.counts_unfinished || settings.orders_by_key;
   stall.command =
       needs_list ? command_on("group", group.name(), "--jobs") : command_on("group", group.name());
 }

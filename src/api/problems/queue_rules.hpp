@@ -34,7 +34,7 @@ std::pair<std::string, History::QueueProgress> progress_of(const state::Consumer
                                                            const History& history, Time now);
 // Returns true if the partition delivers nothing more until one of its unfinished jobs ends.
 bool has_full_window(const state::ConsumerGroup& group, const state::CommittedOffset& start);
-// Returns how long a share group may store nothing, because a job runs or waits for its retry.
+// Returns how long a share group may store nothing, because a job runs, or waits for its retry or for credit.
 std::chrono::milliseconds longest_quiet_of(const state::ConsumerGroup& group);
 
 // Returns true if the group's window counts unfinished jobs, and jobs after this start are done.
@@ -43,6 +43,8 @@ bool is_overtaken(const state::ConsumerGroup& group, const state::CommittedOffse
 std::chrono::milliseconds longest_job_of(const state::ConsumerGroup& group);
 bool may_have_http_workers(const state::ConsumerGroup& group, const TopicFacts& facts);
 
+// Completes the problem of a stalled share group, and returns true, if the group is paused (PA2).
+bool advise_resuming(const state::ConsumerGroup& group, Problem& stall);
 // Completes the problem of a stalled share group that has workers. `is_dropped` says that none subscribes to the topic.
 void advise_workers(const state::ConsumerGroup& group, const state::CommittedOffset& start,
                     const state::TopicsView::Partition& partition, bool is_dropped, Problem& stall);

@@ -267,6 +267,7 @@ void TopicRules::advise(const state::ConsumerGroup& group, const state::Committe
                         const Partition& partition, bool is_dropped, Problem& stall) const {
   if ((group.is_share() && group.members() > 0) || may_have_http_workers(group, facts_))
     return advise_workers(group, offset, partition, is_dropped, stall);
+  if (advise_resuming(group, stall)) return;
   std::string flags = "--topic " + topic_of(partition);
   if (group.members() == 0) {
     stall.summary += " and no Kafka consumer";

@@ -34,11 +34,11 @@ std::vector<char*> pointers_to(std::vector<std::string>& texts) {
   return pointers;
 }
 
-std::vector<std::string> environment_of(const WorkerJob& job) {
+std::vector<std::string> environment_of(const WorkerJob& job, const std::string& topic) {
   const std::string prefix = "BELLWETHER_JOB_";
-  std::vector<std::string> variables = {prefix + "PARTITION=" + std::to_string(job.partition),
-                                        prefix + "OFFSET=" + std::to_string(job.offset),
-                                        prefix + "ATTEMPT=" + std::to_string(job.attempt)};
+  std::vector<std::string> variables = {
+      prefix + "TOPIC=" + topic, prefix + "PARTITION=" + std::to_string(job.partition),
+      prefix + "OFFSET=" + std::to_string(job.offset), prefix + "ATTEMPT=" + std::to_string(job.attempt)};
   std::vector<std::string> own = variables;
   // A failed exec would stop the worker, so a value that an environment cannot hold is left out.
   const auto add = [&](const std::string& name, const std::optional<std::string>& value) {
@@ -114,6 +114,7 @@ std::optional<std::vector<WorkerJob>> jobs_in(const std::string& lines) try {
                     job.at("receipt"), std::move(*value).value_or(""), job.value("time", ""),
                     *std::move(key)});
     if (job.contains("headers")) jobs.back().headers = job.at("headers").dump();
+    jobs.back().topic = job.value("topic", "");
   }
   return jobs;
 } catch (const nlohmann::json::exception&) {
@@ -121,7 +122,8 @@ std::optional<std::vector<WorkerJob>> jobs_in(const std::string& lines) try {
 }
 
 std::string name_of_job(const WorkerJob& job) {
-  return "the job at offset " + std::to_string(job.offset) + " of partition " + std::to_string(job.partition);
+  return "the job at offset " + std::to_string(job.offset) + " of partition " +
+         std::to_string(job.partition) + (job.topic.empty() ? "" : " of " + job.topic);
 }
 
 Result<std::string> find_program(const std::string& name) {
@@ -145,10 +147,10 @@ Result<std::string> find_program(const std::string& name) {
 }
 
 Result<pid_t> start_job_process(const std::string& path, std::vector<std::string> arguments,
-                                const WorkerJob& job) {
+                                const WorkerJob& job, const std::string& topic) {
   const int input = input_of(job.value);
   if (input < 0) return cannot_run(path, errno);
-  std::vector<std::string> environment = environment_of(job);
+  std::vector<std::string> environment = environment_of(job, topic);
   pid_t process = 0;
   int error = spawn_with_input(process, path, arguments, environment, input);
   // As in a shell, a file without "#!" is a shell script.

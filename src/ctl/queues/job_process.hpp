@@ -26,6 +26,8 @@ struct WorkerJob {
   std::optional<std::string> key = {};
   // The headers are the JSON list of `take`.
   std::optional<std::string> headers = {};
+  // The name is empty unless the `take` has listed several topics.
+  std::string topic = {};
 };
 
 // Returns the jobs in the response to a `take`, or nullopt if the text is no such response.
@@ -38,6 +40,6 @@ Result<std::string> find_program(const std::string& name);
 
 // The process has the job's value as its standard input, and no descriptor above the standard ones.
 Result<pid_t> start_job_process(const std::string& path, std::vector<std::string> arguments,
-                                const WorkerJob& job);
+                                const WorkerJob& job, const std::string& topic);
 
 }  // namespace bellwether::ctl

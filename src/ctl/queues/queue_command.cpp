@@ -1,5 +1,6 @@
 // bellwetherctl queue and queues (docs/queues.md).
 #include <algorithm>
+#include <array>
 #include <nlohmann/json.hpp>
 #include <string>
 #include <utility>
@@ -38,9 +39,7 @@ class QueueSetup {
               " reads other topics; use bellwetherctl topic TOPIC --partitions N for each of them");
     }
     const std::uint32_t level = cluster_level();
-    auto done = add_configs().and_then([this] { return add_window_mode(); }).and_then([this] {
-      return add_topics();
-    });
+    auto done = options_.pauses || options_.resumes ? set_pause() : add_missing();
     if (level != 0 && level < needed_level_) {
       const std::string line = "raised the cluster to level " + std::to_string(needed_level_) +
                                ", so its members cannot go back to a release without that level";
@@ -56,6 +55,22 @@ class QueueSetup {
   std::string config(std::string_view name) const { return configs_.value(std::string(name), ""); }
 
  private:
+  Result<void> add_missing() {
+    return add_configs().and_then([this] { return add_window_mode(); }).and_then([this] {
+      return add_topics();
+    });
+  }
+
+  // A mistyped name must not create a paused queue while the real one runs on, so these flags add nothing.
+  Result<void> set_pause() {
+    if (!group_.is_object())
+      return failure(std::errc::no_such_file_or_directory,
+                     "there is no queue " + name_ + "; bellwetherctl queues lists them");
+    return put_configs({{delivery_paused_config, options_.pauses ? Json("true") : Json()}}).map([this] {
+      changes_ += (options_.pauses ? "paused the queue " : "resumed the queue ") + name_ + "\n";
+    });
+  }
+
   // Returns 0 if the level is unknown.
   std::uint32_t cluster_level() const {
     const auto status = status_of_any(options_);
@@ -91,7 +106,9 @@ class QueueSetup {
         return edits.contains(name) && configs_.contains(name);
       };
       if (sets(window_mode_config)) needed_level_ = std::max(needed_level_, state::sparse_windows_level);
-      if (sets(failed_records_config) || sets(dead_letter_source_config))
+      if (std::ranges::any_of(std::array{failed_records_config, dead_letter_source_config, order_config,
+                                         delivery_rate_config, delivery_paused_config},
+                              sets))
         needed_level_ = state::kept_jobs_level;
     });
   }
@@ -100,8 +117,8 @@ class QueueSetup {
   // configs, and leave the others to this command.
   bool is_finished() const {
     Json others = configs_;
-    for (const std::string_view name :
-         {dead_letter_topic_config, dead_letter_copy_config, dead_letter_source_config})
+    for (const std::string_view name : {dead_letter_topic_config, dead_letter_copy_config,
+                                        dead_letter_source_config, delivery_paused_config})
       others.erase(name);
     if (configs_.contains(failed_records_config)) {
       for (const std::string_view name : {failed_records_config, retry_backoff_config, window_mode_config})

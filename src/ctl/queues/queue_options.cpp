@@ -1,13 +1,31 @@
 #include "ctl/queues/queue_options.hpp"
 
+#include <algorithm>
 #include <utility>
 
 #include "ctl/common_flags.hpp"
 #include "ctl/topics/topic_options.hpp"
+#include "protocol/job_calls.hpp"
 #include "protocol/limits.hpp"
 #include "settings/readers.hpp"
 
 namespace bellwether::ctl {
+namespace {
+
+settings::Reader into_job_topics(std::vector<std::string>& topics) {
+  return {[&topics](std::string_view text) -> Result<void> {
+    std::string checked;
+    if (auto valid = settings::into_log(checked).take(text); !valid) return valid;
+    if (std::ranges::contains(topics, text))
+      return failure(std::errc::invalid_argument, std::string(text) + " is listed twice");
+    if (topics.size() == topics_per_take_max)
+      return failure(std::errc::invalid_argument, "a worker has at most 8 topics");
+    topics.emplace_back(text);
+    return {};
+  }};
+}
+
+}  // namespace
 
 settings::Command define_queue(Options& options) {
   auto queue =
@@ -22,6 +40,14 @@ settings::Command define_queue(Options& options) {
                          .help = "create the topic with N partitions, or increase their number to N",
                          .reader = settings::into_whole_number(options.log.parts, 1, limits::log_parts_max)});
   queue.flags.push_back(group_config_flag(options));
+  queue.flags.push_back({.names = "--pause",
+                         .help = "deliver no more jobs; running ones go on, and new ones wait",
+                         .reader = settings::into_switch(options.pauses),
+                         .excludes = {"--resume", "--partitions", "--config"}});
+  queue.flags.push_back({.names = "--resume",
+                         .help = "deliver jobs again after --pause",
+                         .reader = settings::into_switch(options.resumes),
+                         .excludes = {"--partitions", "--config"}});
   queue.footer =
       "The command adds only what is missing: the topics NAME and NAME.dead, the group and its configs.\n"
       "  bellwetherctl queue emails --config share.delivery.count.limit=10";
@@ -31,13 +57,15 @@ settings::Command define_queue(Options& options) {
 settings::Command define_work(Options& options) {
   constexpr std::uint32_t parallel_max = 256;
   auto work = talking(Command::work, "run a command for each job of a queue: work TOPIC -- COMMAND", options);
-  work.flags.push_back({.names = "TOPIC",
-                        .help = "the topic that has the jobs",
-                        .reader = settings::into_log(options.log.name),
-                        .is_required = true});
+  work.flags.push_back(
+      {.names = "TOPIC",
+       .help = "the topic that has the jobs; of up to 8 topics, the first one with a job is served",
+       .reader = into_job_topics(options.job_topics),
+       .may_repeat = true,
+       .is_required = true});
   work.flags.push_back({.names = "--group",
                         .value = "NAME",
-                        .help = "the share group (default: the topic's name)",
+                        .help = "the share group (default: the topic's name, if there is only one)",
                         .reader = into_reader(options)});
   work.flags.push_back({.names = "--parallel",
                         .value = "N",

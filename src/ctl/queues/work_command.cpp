@@ -9,6 +9,7 @@
 #include <list>
 #include <nlohmann/json.hpp>
 
+#include "base/join.hpp"
 #include "base/random_name.hpp"
 #include "client/offset_commits.hpp"
 #include "ctl/commands.hpp"
@@ -43,9 +44,9 @@ class JobWorker {
   JobWorker(const Options& options, std::string program)
       : options_(options),
         program_(std::move(program)),
-        topic_(log_name_in(options)),
-        group_(options.log.reader.empty() ? topic_ : options.log.reader),
-        path_(client::path_of_group(group_) + "/" + topic_ + "/") {}
+        topics_(options.job_topics),
+        group_(options.log.reader.empty() ? topics_.front() : options.log.reader),
+        path_(client::path_of_group(group_) + "/") {}
 
   int run() {
     if (const auto started = guard_.start(options_.parallel); !started) return not_done(started.error().what);
@@ -131,6 +132,10 @@ class JobWorker {
     job_ended_.notify();
   }
 
+  const std::string& topic_of(const WorkerJob& job) const {
+    return job.topic.empty() ? topics_.front() : job.topic;
+  }
+
   // A member that has a full disk may be followed by one that serves the call.
   asio::awaitable<client::HttpClient::Outcome> post(const std::string& call, client::HttpTerms terms) {
     terms.is_unsupported = [usual =
@@ -146,7 +151,7 @@ class JobWorker {
       return http_->call(std::move(call),
                          {.until = WorkClock::now() + options_.timeout, .cancellation = preparing_});
     };
-    const auto failure = co_await prepare_worker_group(call_member, group_, topic_);
+    const auto failure = co_await prepare_worker_group(call_member, group_, topics_);
     if (failure && !is_stopping_) start_jobs(tl::unexpected(*failure));
     for (bool is_first = true; !is_stopping_; is_first = false) {
       const auto running = static_cast<std::uint32_t>(runs_.size());
@@ -157,13 +162,13 @@ class JobWorker {
       const std::chrono::seconds wait = is_first ? std::chrono::seconds(0) : take_waits;
       client::HttpTerms terms{.held = wait, .cancellation = taking_};
       if (is_first) terms.until = WorkClock::now() + options_.timeout;
-      const std::string call =
-          "take?limit=" + std::to_string(std::min(options_.parallel - running, jobs_per_call_max)) +
-          "&wait=" + std::to_string(wait.count()) + "s";
+      const std::string call = join(topics_, ",") + "/take?limit=" +
+                               std::to_string(std::min(options_.parallel - running, jobs_per_call_max)) +
+                               "&wait=" + std::to_string(wait.count()) + "s";
       auto taking = post(call, std::move(terms));
       const client::HttpClient::Outcome response = co_await std::move(taking);
       if (!is_stopping_ || (response && response->status == 200)) start_jobs(response);
-      if (is_first && !is_stopping_) co_await check_worker_group(call_member, group_, topic_);
+      if (is_first && !is_stopping_) co_await check_worker_group(call_member, group_, topics_);
     }
     while (!runs_.empty()) co_await job_ended_.wait();
     io_.stop();
@@ -189,8 +194,9 @@ class JobWorker {
   bool adopt(const WorkerJob& job) {
     const auto run = std::ranges::find_if(runs_, [&job](const Run& other) {
       // A later attempt of a released job is the retry that the release has asked for.
-      return other.job.partition == job.partition && other.job.offset == job.offset &&
-             other.job.time == job.time && !(other.is_released && job.attempt > other.job.attempt);
+      return other.job.topic == job.topic && other.job.partition == job.partition &&
+             other.job.offset == job.offset && other.job.time == job.time &&
+             !(other.is_released && job.attempt > other.job.attempt);
     });
     if (run == runs_.end()) return false;
     run->job = job;
@@ -209,7 +215,7 @@ class JobWorker {
   }
 
   void start_command(Run& run) {
-    const auto id = start_job_process(program_, options_.program, run.job);
+    const auto id = start_job_process(program_, options_.program, run.job, topic_of(run.job));
     if (!id) return stop(cannot_start(id.error()));
     guard_.add(*id);
     run.process = *id;
@@ -250,7 +256,8 @@ class JobWorker {
       }
       run.renewed_at = WorkClock::now();
       const std::string receipt = run.job.receipt;
-      auto renewing = post("renew?receipt=" + receipt, {.until = run.renewed_at + options_.timeout});
+      auto renewing =
+          post(topic_of(run.job) + "/renew?receipt=" + receipt, {.until = run.renewed_at + options_.timeout});
       const client::HttpClient::Outcome response = co_await std::move(renewing);
       if (!response || receipt != run.job.receipt) continue;
       const auto json = json_about_logs(*response);
@@ -280,7 +287,7 @@ class JobWorker {
     for (;;) {
       const bool is_last = is_stopping_;
       const std::string receipt = run.job.receipt;
-      std::string call = action;
+      std::string call = topic_of(run.job) + "/" + action;
       call.append("?receipt=").append(receipt).append(parameters);
       auto settling = post(call, {.until = WorkClock::now() + options_.timeout});
       const client::HttpClient::Outcome response = co_await std::move(settling);
@@ -295,7 +302,7 @@ class JobWorker {
 
   const Options& options_;
   const std::string program_;
-  const std::string topic_;
+  const std::vector<std::string> topics_;
   const std::string group_;
   const std::string path_;
   const std::string host_ = settings::name_of_machine();

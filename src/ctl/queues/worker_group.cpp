@@ -1,5 +1,6 @@
 #include "ctl/queues/worker_group.hpp"
 
+#include <algorithm>
 #include <nlohmann/json.hpp>
 #include <utility>
 
@@ -24,16 +25,18 @@ std::string config_in(const Json& object, std::string_view name) {
 
 class WorkerGroup {
  public:
-  WorkerGroup(CallMember call, std::string group, std::string topic)
+  WorkerGroup(CallMember call, std::string group, std::vector<std::string> topics)
       : call_(std::move(call)),
         group_(std::move(group)),
-        topic_(std::move(topic)),
+        topics_(std::move(topics)),
         path_(client::path_of_group(group_)) {}
 
   asio::awaitable<void> prepare() {
     // The first take explains a missing topic, a consumer group and a lack of permissions.
-    const Reply topic = co_await ask("GET", "/v1/topics/" + topic_, "");
-    if (topic.status != 200) co_return;
+    for (const std::string& name : topics_) {
+      const Reply topic = co_await ask("GET", "/v1/topics/" + name, "");
+      if (topic.status != 200) co_return;
+    }
     const Reply group = co_await ask("GET", path_, "");
     if (group.status != 404) co_return;
     const Reply configs = co_await ask_for_configs();
@@ -53,12 +56,12 @@ class WorkerGroup {
     const std::string letters = config_in(configs.body, dead_letter_topic_config);
     if (letters.empty()) {
       // `queue` leaves a group of other topics alone once its user has chosen a back-off.
-      const bool needs_names = group_ != topic_ && failed_records.empty() &&
+      const bool needs_names = !std::ranges::contains(topics_, group_) && failed_records.empty() &&
                                !config_in(configs.body, retry_backoff_config).empty();
       std::string names;
       if (needs_names) {
         const Reply token = co_await ask("GET", "/v1/token", "");
-        const Json copies = edit_for_copies(Json::object(), token.body, topic_);
+        const Json copies = edit_for_copies(Json::object(), token.body, only_topic());
         names = " --config " + copies.begin().key() + "=" + copies.front().get<std::string>() + " --config " +
                 std::string(dead_letter_topic_config) + "=" + letters_name();
       }
@@ -105,7 +108,7 @@ class WorkerGroup {
 
   asio::awaitable<void> add_dead_letters(Json configs) {
     const std::string name = letters_name();
-    if (name == topic_) co_return;
+    if (std::ranges::contains(topics_, name)) co_return;
     Reply topic = co_await ask("GET", "/v1/topics/" + name, "");
     if (topic.status == 404) {
       Json settings;
@@ -120,30 +123,34 @@ class WorkerGroup {
     if (topic.status != 200 || !takes_letters(topic)) co_return;
     const Reply token = co_await ask("GET", "/v1/token", "");
     Json change;
-    change["configs"] = edit_for_copies(configs.value("configs", Json::object()), token.body, topic_);
+    change["configs"] = edit_for_copies(configs.value("configs", Json::object()), token.body, only_topic());
     change["configs"][dead_letter_topic_config] = name;
     co_await ask("PUT", path_, change.dump());
   }
 
-  std::string letters_name() const { return (is_log_name(group_ + ".dead") ? group_ : topic_) + ".dead"; }
+  std::string letters_name() const {
+    return (is_log_name(group_ + ".dead") ? group_ : topics_.front()) + ".dead";
+  }
+  std::string only_topic() const { return topics_.size() == 1 ? topics_.front() : ""; }
 
   const CallMember call_;
   const std::string group_;
-  const std::string topic_;
+  const std::vector<std::string> topics_;
   const std::string path_;
 };
 
 }  // namespace
 
 asio::awaitable<std::optional<client::HttpFailure>> prepare_worker_group(CallMember call, std::string group,
-                                                                         std::string topic) {
-  WorkerGroup setup(std::move(call), std::move(group), std::move(topic));
+                                                                         std::vector<std::string> topics) {
+  WorkerGroup setup(std::move(call), std::move(group), std::move(topics));
   co_await setup.prepare();
   co_return setup.failure;
 }
 
-asio::awaitable<void> check_worker_group(CallMember call, std::string group, std::string topic) {
-  WorkerGroup setup(std::move(call), std::move(group), std::move(topic));
+asio::awaitable<void> check_worker_group(CallMember call, std::string group,
+                                         std::vector<std::string> topics) {
+  WorkerGroup setup(std::move(call), std::move(group), std::move(topics));
   co_await setup.check();
 }
 

@@ -7,6 +7,7 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "client/http_client.hpp"
 
@@ -17,8 +18,8 @@ using CallMember = std::function<asio::awaitable<client::HttpClient::Outcome>(cl
 // Returns the failure of a call that no member has served. A refusal is no failure, because a worker's token need only
 // read the topic.
 asio::awaitable<std::optional<client::HttpFailure>> prepare_worker_group(CallMember call, std::string group,
-                                                                         std::string topic);
+                                                                         std::vector<std::string> topics);
 // Only the first take gives a new group its defaults, so this check has to follow it.
-asio::awaitable<void> check_worker_group(CallMember call, std::string group, std::string topic);
+asio::awaitable<void> check_worker_group(CallMember call, std::string group, std::vector<std::string> topics);
 
 }  // namespace bellwether::ctl

@@ -77,6 +77,10 @@ struct OptionalColumns {
   }
 };
 
+std::string pause_of(const Json& group) {
+  return group.value("paused", false) ? cell(group, "name") + " is paused, so its workers get no jobs\n" : "";
+}
+
 std::string lost_jobs_of(const Json& group) {
   std::string text;
   for (const Json& topic : group.at("topics")) {
@@ -117,7 +121,7 @@ std::string share_groups_table(const Json& groups) {
   std::string notes;
   for (const Json& group : groups) {
     if (!is_share_group(group)) continue;
-    notes += lost_jobs_of(group);
+    notes += pause_of(group) + lost_jobs_of(group);
     const std::string name = cell(group, "name"), workers = cell(group, "members");
     if (group.at("topics").empty())
       rows.push_back(more.cells(with_jobs({name, workers, "-"}, group), group, group));
@@ -144,7 +148,7 @@ std::string share_group_tables(const Json& group) {
   return as_table({more.titles(
                        {"share group", "workers", "waiting", "running", "failed", "dead letters", "skipped"}),
                    more.cells(summary, group, group)}) +
-         "\n" + configs_table(group) + as_table(rows) + lost_jobs_of(group) +
+         "\n" + configs_table(group) + as_table(rows) + pause_of(group) + lost_jobs_of(group) +
          (lacks_running_jobs(group) ? unknown_locks_note : "");
 }
 

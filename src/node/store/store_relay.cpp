@@ -16,18 +16,18 @@
 namespace bellwether::node {
 namespace {
 
-// An older leader would store this config without knowing it, and then write letters without their jobs.
+// An older leader would store these configs without knowing them. It would then write letters without their jobs, or
+// deliver jobs out of order.
 std::optional<ErrorAnswer> refuse_for_older_member(const command::Command& command,
                                                    const replication::Replica& replica) {
   const auto* change = std::get_if<command::ConfigureGroup>(&command);
-  if (change == nullptr || !change->edits.contains(std::string(dead_letter_source_config) + '='))
-    return std::nullopt;
+  const auto config = change == nullptr ? std::nullopt : config_ignored_before_kept_jobs(change->edits);
+  if (!config) return std::nullopt;
   for (const auto& [id, member] : replica.tail_state().members().all()) {
     if (replica.level_of(id).value_or(state::kept_jobs_level) >= state::kept_jobs_level) continue;
     return refusal(ErrorCode::version,
-                   std::string(dead_letter_source_config) + " needs level " +
-                       std::to_string(state::kept_jobs_level) + ", but " + member.address +
-                       " runs an older release",
+                   std::string(*config) + " needs level " + std::to_string(state::kept_jobs_level) +
+                       ", but " + member.address + " runs an older release",
                    "nothing was changed; upgrade all members first");
   }
   return std::nullopt;

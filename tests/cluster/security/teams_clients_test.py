@@ -58,6 +58,19 @@ class TeamCommands(TeamTest):
             self.assertEqual(0, redriven.returncode, redriven.stderr)
             self.assertEqual(2, self.values(queue).count("order 17"))
 
+    def test_a_team_pauses_only_its_queues_and_takes_only_its_topics(self) -> None:
+        self.secure()
+        self.node = self.cluster.add_node()
+        shop = self.access.token_file("shop", "view=shop.", "append=shop.", "group=shop.")
+        mail = self.access.token_file("mail", "view", "append", "group=mail.")
+        for token, queue in ((shop, "shop.jobs"), (mail, "mail.jobs")):
+            self.assertEqual(0, self.run_as(token, "queue", queue).returncode)
+        self.assertEqual([1, 0], [self.run_as(token, "queue", "shop.jobs", "--pause").returncode
+                                  for token in (mail, shop)])
+        refused = self.run_as(shop, "work", "shop.jobs", "mail.jobs", "--group=shop.jobs", "--", "/bin/true")
+        self.assertEqual(1, refused.returncode)
+        self.assertRegex(refused.stderr, "the token of shop lacks .*mail.jobs")
+
 
 @thorough("it downloads the clients")
 class TeamClients(TeamTest):

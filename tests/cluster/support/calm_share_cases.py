@@ -1,7 +1,7 @@
 """The calls of share groups at their limits, for calm_test.py. Each case removes what it has made."""
 import contextlib
 import json
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from functools import partial
 
 from calm_cases import case
@@ -39,8 +39,8 @@ def queue(store: FullStore, partitions: int, configs: Fields) -> Iterator[Connec
         kafka.ask(DELETE_TOPICS, 5, names=["jobs", "failed-jobs"])
 
 
-def fill_windows(kafka: Connection, partitions: int) -> None:
-    records = batch([b"j"] * WINDOW)
+def fill_windows(kafka: Connection, partitions: int, keys: Sequence[bytes] = ()) -> None:
+    records = batch([b"j"] * WINDOW, keys=list(keys))
     for index in range(partitions):
         topics = [{"name": "jobs", "parts": [{"index": index, "records": records}]}]
         assert codes_in(kafka.ask(PRODUCE, 9, topics=topics)) == [0]
@@ -119,6 +119,22 @@ def fragmented_share_windows(store: FullStore) -> None:
             assert member.acknowledge([], topics=[{"id": topic_id, "parts": parts}]) == 0
         assert lag(kafka) == partitions * WINDOW // 2
         lock(member, 100_000)
+        member.close()
+
+
+@case("Kafka/ShareFetch", "Kafka/ShareAcknowledge")
+def ordered_share_windows(store: FullStore) -> None:
+    """Each key has two jobs in each full window, so one acknowledgement unblocks half of the records."""
+    partitions, half = 100, WINDOW // 2
+    with queue(store, partitions, {"share.order": "key"}) as kafka, worker(store, ["jobs"]) as member:
+        fill_windows(kafka, partitions, [b"%d" % (number % half) for number in range(WINDOW)])
+        [topic_id] = member.join().assignment
+        for first in (0, half):
+            lock(member, partitions * half)
+            ranges = [{"first": first, "last": first + half - 1, "types": [ACCEPT]}]
+            parts = [{"index": index, "ranges": ranges} for index in range(partitions)]
+            assert member.acknowledge([], topics=[{"id": topic_id, "parts": parts}]) == 0
+        assert lag(kafka) == 0
         member.close()
 
 

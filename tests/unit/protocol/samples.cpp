@@ -132,6 +132,9 @@ void add_requests(std::vector<Sample>& all) {
            JobsRequest::Action::release, Bytes::copy_of("mailers"), "emails", 0, 0, {"ab"}, "late", 0, true},
        R"({"type":"call-jobs","action":"release","log":"emails","receipts":["ab"],"reason":"late",)"
        R"("delay_ms":0,"unstarted":true,"bytes":7})"});
+  all.push_back(
+      {JobsRequest{.group = Bytes::copy_of("mailers"), .topic = "urgent", .later_topics = {"emails"}},
+       R"({"type":"call-jobs","action":"take","log":"urgent","later_logs":["emails"],"bytes":7})"});
   all.push_back({JobsRequest{JobsRequest::Action::await_idle, Bytes::copy_of("mailers")},
                  R"({"type":"call-jobs","action":"await-idle","bytes":7})"});
   all.push_back({BackupRequest{}, R"({"type":"backup"})"});
@@ -214,6 +217,8 @@ void add_answers(std::vector<Sample>& all) {
   all.push_back({JobsAnswer{30000, {{2, "ab"}}, {{{1, 12, 1, 9}}, {Bytes::copy_of(message_bytes("a"))}}},
                  R"({"type":"jobs","lock_ms":30000,"jobs":[{"attempt":2,"receipt":"ab"}],)"
                  R"("runs":[{"part":1,"offset":12,"count":1,"time":9}],"bytes":5})"});
+  all.push_back({JobsAnswer{.lock_ms = 30000, .topic = "urgent"},
+                 R"({"type":"jobs","lock_ms":30000,"jobs":[],"log":"urgent","runs":[]})"});
   all.push_back({JobsAnswer{30000, {}, {}, {"ab"}, "done"},
                  R"({"type":"jobs","lock_ms":30000,"jobs":[],"refused":["ab"],"why":"done","runs":[]})"});
   all.push_back({ReadPlace{LogId{7}, {4, 13}}, R"({"type":"place","log_id":7,"next":[4,13]})"});

@@ -5,6 +5,7 @@
 #include <map>
 
 #include "base/printable.hpp"
+#include "protocol/group_configs.hpp"
 #include "protocol/json_writer.hpp"
 #include "protocol/plain_json.hpp"
 #include "protocol/topic_configs.hpp"
@@ -12,6 +13,12 @@
 
 namespace bellwether::http {
 namespace {
+
+// A listing has up to 10,000 groups, so only those with the config are parsed.
+bool is_paused(const state::ConsumerGroup& group) {
+  return group.is_share() && find_config(group.configs(), delivery_paused_config) &&
+         ShareSettings(group.configs()).is_paused;
+}
 
 void write_group_configs(JsonWriter& out, std::string_view configs) {
   out.open_object("configs");
@@ -41,6 +48,7 @@ class GroupsJson::Writer {
     out.open_object().text("name", group.name()).number("members", group.members());
     if (members != nullptr) add_members(*members);
     if (!configs.empty()) write_group_configs(out, configs);
+    if (is_paused(group)) out.flag("paused", true);
     const JobsByTopic jobs = add_total_jobs(group);
     out.number("lag", total_lag).open_list("topics");
     const auto lost_by_topic = lags_.lost_by(group);

@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <optional>
+#include <ranges>
 #include <string>
+#include <vector>
 
 #include "api/http/calls.hpp"
 #include "api/http/query_names.hpp"
@@ -11,6 +13,7 @@
 #include "base/percent.hpp"
 #include "base/utf8.hpp"
 #include "protocol/job_calls.hpp"
+#include "protocol/topic_name.hpp"
 #include "settings/amount.hpp"
 
 namespace bellwether::http {
@@ -77,14 +80,32 @@ tl::expected<JobsRequest, Refusal> with_receipts(JobsRequest call, std::string_v
   return call;
 }
 
+// A topic's name has no comma, so the path of a `take` can list several (PA3).
+tl::expected<std::vector<std::string>, Refusal> topics_in_path(const Request& request, bool is_take) {
+  const std::string list = percent_decoded(name_in_path(request, 3));
+  if (!list.contains(','))
+    return log_in_path(request).map([](const std::string& name) { return std::vector{name}; });
+  if (!is_take) return not_understood("only take has several topics", "name the topic of the job");
+  std::vector<std::string> names;
+  for (const auto item : std::views::split(list, ',')) {
+    std::string name(item.begin(), item.end());
+    if (!is_log_name(name)) return not_understood("the path has an invalid topic name", log_name_rule);
+    if (std::ranges::contains(names, name))
+      return not_understood("the path names a topic twice",
+                            "list each topic once, the most urgent one first");
+    if (names.size() == topics_per_take_max)
+      return not_understood("the path has more than 8 topics", "use fewer priorities");
+    names.push_back(std::move(name));
+  }
+  return names;
+}
+
 }  // namespace
 
 tl::expected<JobsRequest, Refusal> read_job_call(const Request& request) {
   using enum JobsRequest::Action;
   auto group = group_in_path(request);
   if (!group) return tl::unexpected(group.error());
-  auto topic = log_in_path(request);
-  if (!topic) return tl::unexpected(topic.error());
   const auto [path, query] = target_of(request);
   const JobsRequest::Action action = path.ends_with("/take")      ? take
                                      : path.ends_with("/accept")  ? accept
@@ -92,7 +113,10 @@ tl::expected<JobsRequest, Refusal> read_job_call(const Request& request) {
                                      : path.ends_with("/reject")  ? reject
                                      : path.ends_with("/claim")   ? claim
                                                                   : renew;
-  JobsRequest call{action, Bytes::of(*std::move(group)), *std::move(topic)};
+  const auto topics = topics_in_path(request, action == take);
+  if (!topics) return tl::unexpected(topics.error());
+  JobsRequest call{action, Bytes::of(*std::move(group)), topics->front()};
+  call.later_topics.assign(topics->begin() + 1, topics->end());
   if (action == claim) return with_claim_parameters(std::move(call), query);
   return action == take ? with_take_parameters(std::move(call), query)
                         : with_receipts(std::move(call), query);

@@ -22,7 +22,9 @@ std::string lines_of_jobs(const JobsAnswer& answer) {
     if (job == answer.jobs.end()) return;
     lines.add_of_part(text, stamp, message);
     JsonWriter out;
-    out.open_object().number("attempt", job->attempt).number("lock_ms", answer.lock_ms);
+    out.open_object();
+    if (!answer.topic.empty()) out.text("topic", answer.topic);
+    out.number("attempt", job->attempt).number("lock_ms", answer.lock_ms);
     // These fields take the place of the line's closing brace.
     text.resize(text.rfind('}'));
     text.append(",").append(out.text("receipt", job->receipt).close_object().take_line(), 1);
@@ -47,8 +49,15 @@ Response response_to_receipts(const JobsAnswer& answer, JobsRequest::Action acti
 
 Response response_to_error(const ErrorAnswer& error, const JobsRequest& call, Exchange& exchange) {
   const service::TopicService* topics = exchange.service().logs();
-  if (error.code == ErrorCode::no_log && topics != nullptr)
-    return response_of(Refusal{404, topics->no_such_topic(call.topic, exchange.grant())});
+  if (error.code == ErrorCode::no_log && topics != nullptr) {
+    const auto is_missing = [topics](const std::string& name) {
+      return topics->logs().find(name) == nullptr;
+    };
+    const auto later = std::ranges::find_if(call.later_topics, is_missing);
+    const std::string& missing =
+        is_missing(call.topic) || later == call.later_topics.end() ? call.topic : *later;
+    return response_of(Refusal{404, topics->no_such_topic(missing, exchange.grant())});
+  }
   return response_of(Refusal{error.code == ErrorCode::refused ? 403 : status_of(error.code), error});
 }
 

@@ -49,7 +49,10 @@ struct GroupEnvironment {
   std::size_t share_window_records = 0;
   // A group stays loaded until its back-offs have ended. So each back-off of a partition that is not loaded has ended, or
   // began before this real time: when the coordinator started, or last had to drop a group with back-offs (QU12).
+  // The same holds for the locks of ordered groups (OR4).
   std::uint64_t backoffs_began_by_ms = real_time_ms();
+  // These groups were dropped with less than one job of credit, and have it again at these times (PA1).
+  std::map<std::string, std::uint64_t> credit_whole_at = {};
   // A response may start the connection's next request, so responses are deferred to the end of the step.
   std::deque<std::function<void()>> responses = {};
 

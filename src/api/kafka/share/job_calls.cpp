@@ -54,6 +54,8 @@ class JobCall final : public ShareCall {
         done_(std::move(done)) {
     // The name may be a small part of a connection's buffer.
     request_.group = {};
+    names_.push_back(request_.topic);
+    if (takes()) names_.append_range(request_.later_topics);
     owner_ = owner;
     extra_reads_ = extra_reads_of_take;
     shared_.runtime->http_callers().begin(group_id_, takes());
@@ -71,26 +73,38 @@ class JobCall final : public ShareCall {
   }
 
  private:
+  using Topics = std::vector<const state::Topic*>;
+
   bool takes() const { return request_.action == JobsRequest::Action::take; }
+
+  // Returns the call's topics in the order of their priority, or none if one of them is missing.
+  Topics find_topics() const {
+    Topics found;
+    for (const std::string& name : names_) found.push_back(topics_.logs().find(name));
+    return std::ranges::contains(found, nullptr) ? Topics() : found;
+  }
 
   // ---- finding the group
 
   void at_coordinator(Coordinator* coordinator, const state::ConsumerGroups& group_store) {
+    const Topics topics = find_topics();
     if (coordinator == nullptr && topics_.leadership().is_here() && !topics_.is_prepared() && takes() &&
-        topics_.logs().find(request_.topic) != nullptr)
+        !topics.empty())
       return raise_level();
     if (coordinator == nullptr && topics_.is_prepared()) return fail(Code::not_leader_or_follower);
-    const state::Topic* topic = topics_.logs().find(request_.topic);
-    if (topic == nullptr) return refuse_confirmed(refusal(ErrorCode::no_log, "there is no such topic"));
+    if (topics.empty()) return refuse_confirmed(refusal(ErrorCode::no_log, "there is no such topic"));
     if (coordinator == nullptr) return fail(Code::not_leader_or_follower);
     if (coordinator->kind_of(group_store, group_id_) == GroupKind::consumer) {
       return refuse_confirmed(refusal(ErrorCode::id_in_use,
                                       "the group " + printable(group_id_) + " is a consumer group",
                                       "use another group for the workers, or remove that one"));
     }
-    const Uuid id = uuid_of(*topic);
-    receipt_scope_ = std::string(reinterpret_cast<const char*>(id.data()), id.size()) + group_id_;
-    takes() ? begin_take(*coordinator, group_store, *topic) : begin_settling(*coordinator, group_store);
+    receipt_scopes_.clear();
+    for (const state::Topic* topic : topics) {
+      const Uuid id = uuid_of(*topic);
+      receipt_scopes_.push_back(std::string(reinterpret_cast<const char*>(id.data()), id.size()) + group_id_);
+    }
+    takes() ? begin_take(*coordinator, group_store, topics) : begin_settling(*coordinator, group_store);
   }
 
   void raise_level() {
@@ -113,26 +127,32 @@ class JobCall final : public ShareCall {
 
   // ---- take
 
-  void begin_take(Coordinator& coordinator, const state::ConsumerGroups& group_store,
-                  const state::Topic& topic) {
+  void begin_take(Coordinator& coordinator, const state::ConsumerGroups& group_store, const Topics& topics) {
     if (!topics_.allows_jobs()) return raise_level();
     if (coordinator.kind_of(group_store, group_id_) == GroupKind::none && !has_tried_defaults_) {
       const std::string edits = edits_for_http_group(group_store.configs_of(group_id_));
       if (!edits.empty()) return store_defaults(edits);
     }
-    if (auto lookups = missing_starts(group_store, topic); !lookups.empty())
-      return search(std::move(lookups));
+    for (const state::Topic* topic : topics) {
+      if (auto lookups = missing_starts(group_store, *topic); !lookups.empty())
+        return search(std::move(lookups));
+    }
     const auto take = [&](ShareGroup& group) {
       if (!is_open(group)) return;
       ShareQueue& queue = group.queue();
-      if (!std::ranges::all_of(topic.partitions, std::bind_front(&ShareQueue::has_start, &queue))) {
-        return group.add_topic(topic.name, starts_by_time_,
+      for (const state::Topic* topic : topics) {
+        if (std::ranges::all_of(topic->partitions, std::bind_front(&ShareQueue::has_start, &queue))) continue;
+        return group.add_topic(topic->name, starts_by_time_,
                                kept([this](const ConsumerHeartbeatResponse& stored) {
                                  start_again_if(stored.error_code == Code::none);
                                }));
       }
       enter(group, owner_);
-      wanted_ = topic.partitions;
+      for (const state::Topic* topic : topics) {
+        wanted_.append_range(topic->partitions);
+        if (topics.size() > 1) ranks_.push_back({topic->partitions});
+      }
+      std::ranges::sort(wanted_);
       confirm(queue, queue.changes(), false);
     };
     if (!coordinator.with_share_group(group_store, group_id_, Coordinator::IfAbsent::create, take))
@@ -186,8 +206,9 @@ class JobCall final : public ShareCall {
 
   // A `take` does not wait for partitions that are added meanwhile, but the worker's next one gets their jobs.
   FetchClock::time_point next_wake() const override {
-    const state::Topic* topic = topics_.logs().find(request_.topic);
-    const bool is_over = is_abandoned() || topic == nullptr || topic->partitions.size() != wanted_.size();
+    std::size_t partitions = 0;
+    for (const state::Topic* topic : find_topics()) partitions += topic->partitions.size();
+    const bool is_over = is_abandoned() || partitions != wanted_.size();
     return is_over ? FetchClock::time_point::min() : FetchClock::now() + worker_checked_every;
   }
 
@@ -198,20 +219,28 @@ class JobCall final : public ShareCall {
                  service::own_work, std::move(done));
   }
 
-  void lock(ShareGroup& group, const Claim& claim, service::ReadResult& result) override {
+  service::WorkService& workers() override { return service_.workers(); }
+
+  void on_locked(ShareGroup& group, const Claim& /*claim*/, const service::ReadResult& /*result*/) override {
     group.keep_for_http_workers();
     answer_.lock_ms = static_cast<std::uint64_t>(group.settings().lock_ms);
-    acquired_ = group.queue().deliver(claim, result,
-                                      {group.lock_for(owner_), is_abandoned() ? 0 : records_max(), false});
   }
 
   void respond(service::ReadResult result) override {
     stop_waiting();
     if (result.batches.empty()) return finish(answer_);
-    LockedJobs locked{std::move(result.batches), std::exchange(acquired_, {}), {}, owner_, receipt_scope_};
+    // All jobs of a delivery belong to one topic.
+    std::size_t rank = 0;
+    while (!ranks_.empty() &&
+           !std::ranges::binary_search(ranks_[rank].partitions, result.batches.front().part))
+      ++rank;
+    const std::vector<PartitionId>& partitions = ranks_.empty() ? wanted_ : ranks_[rank].partitions;
+    if (!ranks_.empty()) served_topic_ = names_[rank];
+    LockedJobs locked{
+        std::move(result.batches), std::exchange(acquired_, {}), {}, owner_, receipt_scopes_[rank]};
     for (const auto& [id, ranges] : locked.acquired)
       locked.numbers[id] =
-          static_cast<std::uint32_t>(std::ranges::lower_bound(wanted_, id) - wanted_.begin());
+          static_cast<std::uint32_t>(std::ranges::lower_bound(partitions, id) - partitions.begin());
     const Cost cost = locked.cost();
     service_.workers().run(
         cost, [locked = std::move(locked), lease = std::move(result.lease)] { return pack_jobs(locked); },
@@ -220,6 +249,7 @@ class JobCall final : public ShareCall {
 
   void on_packed(PackedJobs packed) {
     packed.answer.lock_ms = answer_.lock_ms;
+    packed.answer.topic = served_topic_;
     // The jobs of a worker that has gone during the packing would stay locked (QU21).
     if (is_abandoned()) {
       packed.left_over.insert(packed.left_over.end(), packed.sent.begin(), packed.sent.end());
@@ -236,6 +266,8 @@ class JobCall final : public ShareCall {
                              {reason, {}});
       for (const JobReceipt& job : kept_jobs->left_over)
         group.queue().unlock(job.partition, job.offset, owner_);
+      group.queue().refund(static_cast<std::uint32_t>(
+          kept_jobs->holes.size() + kept_jobs->undeliverable.size() + kept_jobs->left_over.size()));
     };
     // The next step keeps a long series of holes from growing the stack.
     in_group(correct, [this, kept_jobs] {
@@ -249,7 +281,7 @@ class JobCall final : public ShareCall {
   void begin_settling(Coordinator& coordinator, const state::ConsumerGroups& group_store) {
     std::vector<JobReceipt> receipts;
     for (const std::string& text : request_.receipts) {
-      const auto receipt = JobReceipt::read(text, receipt_scope_);
+      const auto receipt = JobReceipt::read(text, receipt_scopes_.front());
       if (!receipt) {
         return refuse(refusal(ErrorCode::bad_packet,
                               printable(text) + " is no receipt of this group and topic",
@@ -332,11 +364,13 @@ class JobCall final : public ShareCall {
   const std::function<bool()> is_gone_;
   // This callback is null once the call has responded.
   service::OnReply<JobsAnswer> done_;
-  std::string receipt_scope_;
+  // Each topic of the call has a name and a scope, in the order of their priority.
+  std::vector<std::string> names_;
+  std::vector<std::string> receipt_scopes_;
+  std::string served_topic_;
   std::map<PartitionId, Offset> starts_by_time_;
   bool is_confirmed_ = false;
   bool has_tried_defaults_ = false;
-  ShareQueue::Acquired acquired_;
   JobsAnswer answer_;
 };
 

@@ -101,7 +101,8 @@ void ShareCall::ask_for_claim() {
                                   .records_max = records_max(),
                                   .may_wait = !is_due_,
                                   .on_claim = std::bind_front(&ShareCall::on_claim, shared_from_this()),
-                                  .owner = owner_});
+                                  .owner = owner_,
+                                  .ranks = ranks_});
   });
 }
 
@@ -119,14 +120,56 @@ void ShareCall::on_read(service::Reply<service::ReadResult> reply) {
   const auto give_back = [this](ShareGroup& group) { group.queue().give_back(claim_); };
   if (!reply) return in_group(give_back, [this] { fail(Code::not_leader_or_follower); });
   if (wants_more_bytes(claim_, *reply)) return in_group(give_back, [this] { wait_for_bytes(); });
-  const auto result = std::make_shared<service::ReadResult>(*std::move(reply));
-  in_group([this, result](ShareGroup& group) { lock(group, claim_, *result); },
-           [this, result] {
-             if (!result->batches.empty() || (is_due_ && extra_reads_ == 0))
-               return respond(std::move(*result));
-             if (is_due_) --extra_reads_;
-             fetch();
-           });
+  read_ = *std::move(reply);
+  const auto wanted = std::make_shared<std::vector<WantedKeys>>();
+  in_group(
+      [this, wanted](ShareGroup& group) {
+        *wanted = group.queue().wanted_keys(claim_, read_);
+        if (wanted->empty()) lock(group, {});
+      },
+      [this, wanted] { wanted->empty() ? after_locking() : hash_wanted_keys(std::move(*wanted)); });
+}
+
+// The job names no requester, because a job that is dropped would leave its partitions claimed for ever.
+void ShareCall::hash_wanted_keys(std::vector<WantedKeys> wanted) {
+  const Cost cost = cost_to_hash_keys(wanted);
+  auto on_hashed = [this](RecordKeys keys) {
+    in_group([this, keys = std::move(keys)](ShareGroup& group) { lock(group, keys); },
+             [this] { after_locking(); });
+  };
+  workers().run(
+      cost, [wanted = std::move(wanted)] { return hash_keys(wanted); }, kept(std::move(on_hashed)));
+}
+
+void ShareCall::lock(ShareGroup& group, const RecordKeys& keys) {
+  ShareQueue& queue = group.queue();
+  const Delivery delivery{group.lock_for(owner_), is_abandoned() ? 0 : records_max(), completes_batches()};
+  const std::uint64_t learned_before = queue.learned_keys();
+  acquired_ = queue.deliver(claim_, read_, delivery, keys);
+  has_learned_keys_ = queue.learned_keys() != learned_before;
+  on_locked(group, claim_, read_);
+  awaits_write_ = !acquired_.empty() && group.settings().orders_by_key;
+  if (awaits_write_) queue.when_stored(std::bind_front(&ShareCall::on_delivery_stored, shared_from_this()));
+}
+
+// A read that has found only blocked records does not count, because the next one may find another key.
+void ShareCall::after_locking() {
+  if (awaits_write_) return;
+  service::ReadResult result = std::exchange(read_, {});
+  const bool counts = is_due_ && !has_learned_keys_;
+  if (!acquired_.empty() || (counts && extra_reads_ == 0)) return respond(std::move(result));
+  if (counts) --extra_reads_;
+  fetch();
+}
+
+// The locks of a worker that has gone would block their keys until they expire.
+void ShareCall::on_delivery_stored(Code code) {
+  step_.begin();
+  if (code == Code::none && !is_abandoned()) return respond(std::exchange(read_, {}));
+  read_ = {};
+  in_group([this, unsent = std::exchange(acquired_, {})](
+               ShareGroup& group) { group.queue().withdraw(unsent, owner_); },
+           [this, code] { code == Code::none ? respond({}) : fail(code); });
 }
 
 }  // namespace bellwether::kafka

@@ -3,6 +3,8 @@
 //
 //   acknowledge ──▶ store or confirm ──▶ wait for a claim ──▶ read ──▶ lock ──▶ respond
 //                                               ▲── too few bytes, or no record ─┘
+//
+// An ordered group hashes the keys before the locking, and stores the delivery after it (OR1, OR3).
 // Threads: the I/O thread.
 #pragma once
 
@@ -15,6 +17,7 @@
 #include "api/kafka/fetch/delayed_fetches.hpp"
 #include "api/kafka/groups/coordinator_runtime.hpp"
 #include "api/kafka/share/share_group.hpp"
+#include "service/work_service.hpp"
 
 namespace bellwether::kafka {
 
@@ -70,9 +73,12 @@ class ShareCall : public DelayedFetch, public std::enable_shared_from_this<Share
   virtual bool wants_more_bytes(const Claim& /*claim*/, const service::ReadResult& /*result*/) {
     return false;
   }
-  // Passes the result to ShareQueue::deliver().
-  virtual void lock(ShareGroup& group, const Claim& claim, service::ReadResult& result) = 0;
-  // The result has only the batches with a locked record.
+  virtual service::WorkService& workers() = 0;
+  // Returns true if a delivery may go on beyond records_max() to the end of its last batch.
+  virtual bool completes_batches() const { return false; }
+  // The records in `acquired_` have just been locked, and there may be none.
+  virtual void on_locked(ShareGroup& group, const Claim& claim, const service::ReadResult& result) = 0;
+  // The result has only the batches with a record of `acquired_`.
   virtual void respond(service::ReadResult result) = 0;
   virtual void respond_without_records() { respond({}); }
 
@@ -82,6 +88,9 @@ class ShareCall : public DelayedFetch, public std::enable_shared_from_this<Share
   const StepName step_ = StepName::current();
   LockOwner owner_ = LockOwner::none;
   std::vector<PartitionId> wanted_;
+  // The list is empty unless some of the wanted partitions go before others (PA3).
+  std::vector<ShareQueue::Rank> ranks_;
+  ShareQueue::Acquired acquired_;
   // The response is due, even if it has no records.
   bool is_due_ = false;
   // A call that is due still reads again this often after a read that has locked nothing.
@@ -96,10 +105,18 @@ class ShareCall : public DelayedFetch, public std::enable_shared_from_this<Share
   void on_claim(tl::expected<Claim, Code> claim);
   void on_read(service::Reply<service::ReadResult> reply);
   void wait_for_bytes();
+  void hash_wanted_keys(std::vector<WantedKeys> wanted);
+  void lock(ShareGroup& group, const RecordKeys& keys);
+  void after_locking();
+  void on_delivery_stored(Code code);
 
   FetchClock::time_point deadline_;
   std::shared_ptr<void> group_;
   Claim claim_;
+  service::ReadResult read_;
+  // These two say what the last locking has done.
+  bool has_learned_keys_ = false;
+  bool awaits_write_ = false;
   std::optional<DelayedFetches::Queue::iterator> position_;
   // The first is set while the call waits for a claim, and the second while it waits for more bytes.
   std::uint64_t waiter_ = 0;

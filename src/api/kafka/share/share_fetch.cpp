@@ -246,19 +246,15 @@ class ShareFetch final : public ShareCall {
            std::ranges::all_of(result.partitions, is_at_end);
   }
 
-  void lock(ShareGroup& group, const Claim& claim, service::ReadResult& result) override {
-    const Delivery delivery{group.lock_for(owner_), is_abandoned() ? 0 : records_max(),
-                            request_.share_acquire_mode == 0};
-    for (auto& [id, acquired] : group.queue().deliver(claim, result, delivery)) {
-      for (const AcquiredRecords& range : acquired)
-        worker_.unacknowledged += static_cast<Offset>(range.last_offset - range.first_offset) + 1;
-      data_of(id).acquired = std::move(acquired);
-    }
+  service::WorkService& workers() override { return context_->service().workers(); }
+  bool completes_batches() const override { return request_.share_acquire_mode == 0; }
+
+  void on_locked(ShareGroup& group, const Claim& claim, const service::ReadResult& result) override {
     result.batches.empty() ? shorten_wait(group.queue()) : keep_connection(group);
     for (std::size_t at = 0; at < claim.size(); ++at) {
       if (result.partitions[at].error != service::ReadError::unreadable) continue;
-      SharePartitionData& data = data_of(claim[at].partition);
-      if (data.acquired.empty()) data.fetch_error = Code::kafka_storage_error;
+      if (!acquired_.contains(claim[at].partition))
+        data_of(claim[at].partition).fetch_error = Code::kafka_storage_error;
       is_due_ = true;
     }
   }
@@ -302,6 +298,11 @@ class ShareFetch final : public ShareCall {
   void respond(service::ReadResult result) override {
     if (std::exchange(has_responded_, true)) return;
     stop_waiting();
+    for (auto& [id, acquired] : acquired_) {
+      for (const AcquiredRecords& range : acquired)
+        worker_.unacknowledged += static_cast<Offset>(range.last_offset - range.first_offset) + 1;
+      data_of(id).acquired = std::move(acquired);
+    }
     // The builder gets no limits, because each locked record has to be in the response.
     RecordsBuilder builder(first_version_with_batches, INT32_MAX);
     for (StoredBatch& batch : result.batches) {

@@ -25,7 +25,7 @@ void ShareGroup::on_disconnect(const void* connection) {
   std::set<LockOwner> owners;
   for (const std::string& member_id : sessions_.opened_by(connection))
     owners.insert(sessions_.close(member_id));
-  if (!owners.empty()) queue_->release_all(owners);
+  if (!owners.empty()) queue_->disconnect_all(owners);
 }
 
 void ShareGroup::leave(const LeaveGroupRequest& /*request*/,

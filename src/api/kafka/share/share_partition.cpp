@@ -22,6 +22,7 @@ SharePartition::SharePartition(const ShareSettings& settings, LockLedger& ledger
       back_off(slot, static_cast<std::uint32_t>(backoff_ms - std::min(backoff_ms, waited_ms)));
     }
   }
+  if (settings_.orders_by_key) await_former_workers(waited_ms);
 }
 
 // ---- the window
@@ -85,6 +86,8 @@ void SharePartition::drop_done() {
   if (!std::exchange(has_done_slots_, false)) return;
   std::erase_if(slots_, [](const Slot& slot) { return slot.state == State::done; });
   done_weight_.reset();
+  are_heads_stale_ = true;
+  if (slots_.empty()) order_ = {};
   if (slots_.size() < slots_.capacity() / 4) slots_.shrink_to_fit();
 }
 
@@ -100,12 +103,14 @@ void SharePartition::hold(Slot& slot, const RecordLock& lock, bool is_suspect) {
   next_expiry_ = std::min(next_expiry_, slot.deadline);
   ++locked_.records;
   if (slot.attempts > 0) ++locked_.retries;
+  store_lock(slot);
 }
 
 // Ends the record's lock or back-off, if it has either.
 void SharePartition::vacate(Slot& slot) {
   if (std::exchange(slot.backs_off, false)) ledger_.remove_backoff();
   slot.deadline = 0;
+  slot.is_unattended = false;
   if (slot.owner == LockOwner::none) return;
   ledger_.remove(std::exchange(slot.owner, LockOwner::none), 1, slot.is_suspect ? 1 : 0);
   --locked_.records;
@@ -155,9 +160,9 @@ void SharePartition::plan_repeats(Offset end) {
   first_repeat_ = 0;
   if (next_repeat_ == 0) return;
   end = std::min(end, delivery_limit());
-  bool has_others = end > end_;
+  bool has_others = end > (settings_.orders_by_key ? first_unread() : end_);
   for (const Slot& slot : slots_) {
-    if (slot.offset >= end || !slot.is_available()) continue;
+    if (slot.offset >= end || !is_deliverable(slot)) continue;
     has_others = has_others || !is_repeat(slot);
     if (is_repeat(slot) && slot.offset >= next_repeat_) first_repeat_ = next_repeat_;
   }
@@ -166,6 +171,7 @@ void SharePartition::plan_repeats(Offset end) {
 
 SharePartition::Available SharePartition::available(Offset end, std::uint32_t wanted) const {
   end = std::min(end, delivery_limit());
+  if (settings_.orders_by_key) return available_in_order(end, wanted);
   const auto oldest = std::ranges::find_if(slots_, [this](const Slot& slot) { return has_turn(slot); });
   Available found{oldest == slots_.end() ? end_ : oldest->offset};
   end = std::min(end, found.first + share_window_max);
@@ -216,7 +222,7 @@ void SharePartition::lock(Offset first, Offset next, Delivery& delivery,
     // The records after the last slot get theirs only when they are locked.
     const bool is_fresh = at >= slots_.size();
     const Offset offset = is_fresh ? std::max(first, end_) : slots_[at].offset;
-    if (offset >= end) break;
+    if (offset >= end || (is_fresh && settings_.orders_by_key)) break;
     const Slot& found = is_fresh ? fresh : slots_[at];
     if (!has_turn(found)) continue;
     const auto own_company = company_max(found, next - first);
@@ -249,9 +255,10 @@ void SharePartition::lock(Offset first, Offset next, Delivery& delivery,
 void SharePartition::skip(Offset first, Offset end) {
   if (first >= end) return;
   for (std::size_t at = position_of(first); at < slots_.size() && slots_[at].offset < end; ++at) {
-    if (slots_[at].is_unclaimed()) set(slots_[at], {State::done});
+    if (slots_[at].is_unclaimed() && !slots_[at].is_unattended) set(slots_[at], {State::done});
   }
   drop_done();
+  if (settings_.orders_by_key) learn_removed(first, end);
   // A gap after undelivered records is found again by the read that delivers them.
   if (first <= end_) pass_over(end);
 }
@@ -357,6 +364,7 @@ std::optional<ReceiptRefusal> SharePartition::settle(Offset offset, AcknowledgeT
   if (found.owner != lock.owner && !found.is_unclaimed()) return ReceiptRefusal::locked_by_another;
   // The attempt has ended already, or does not count (QU6).
   if (found.is_unclaimed() && type == AcknowledgeType::release) return std::nullopt;
+  if (found.is_unclaimed() && renews && !may_lock_again(known)) return ReceiptRefusal::not_delivered;
   Slot& slot = known != nullptr ? *known : reach(offset);
   if (found.is_unclaimed() && renews) {
     vacate(slot);
@@ -372,6 +380,7 @@ void SharePartition::unlock(Offset offset, LockOwner owner, std::uint32_t delay_
   Slot* const slot = find(offset);
   if (slot == nullptr || slot->owner != owner) return;
   vacate(*slot);
+  store_lock(*slot);
   back_off(*slot, delay_ms);
 }
 
@@ -416,9 +425,11 @@ void SharePartition::expire(std::uint64_t now) {
   if (now < next_expiry_) return;
   std::uint64_t next = UINT64_MAX;
   for (Slot& slot : slots_) {
-    if (slot.owner != LockOwner::none && slot.deadline <= now) {
-      // The locks of a Kafka worker end with its connection, so this worker is still connected.
-      if (!is_http_worker(slot.owner)) ++overruns_;
+    // A worker gets its record only when the delivery is stored, however long that takes (OR3).
+    const bool is_unsent = settings_.orders_by_key && slot.change != Change::stored;
+    if (slot.owner != LockOwner::none && slot.deadline <= now && !is_unsent) {
+      // A Kafka worker whose connection has closed has no locks, or only unattended ones.
+      if (!is_http_worker(slot.owner) && !slot.is_unattended) ++overruns_;
       end_attempt(slot, false);
     }
     if (slot.backs_off && slot.deadline == 0) {
@@ -479,16 +490,21 @@ std::string SharePartition::begin_write() {
   for (Slot& slot : slots_) {
     if (slot.change == Change::unwritten) slot.change = Change::in_flight;
     if (slot.offset > next) window.append({State::done}, slot.offset - next);
-    window.append({slot.state, slot.attempts});
+    // The attempt tells the next leader that a worker may be running the record (OR3).
+    const bool is_first_lock = settings_.orders_by_key && slot.owner != LockOwner::none && slot.attempts == 0;
+    window.append({slot.state, is_first_lock ? std::uint8_t{1} : slot.attempts});
     next = slot.offset + 1;
   }
   if (end_ > next) window.append({State::done}, end_ - next);
   return window.encode();
 }
 
-void SharePartition::end_write() {
+void SharePartition::end_write(std::uint64_t lock_deadline) {
   for (Slot& slot : slots_) {
-    if (slot.change == Change::in_flight) slot.change = Change::stored;
+    if (slot.change != Change::in_flight) continue;
+    slot.change = Change::stored;
+    if (settings_.orders_by_key && slot.owner != LockOwner::none)
+      slot.deadline = std::max(slot.deadline, lock_deadline);
   }
 }
 

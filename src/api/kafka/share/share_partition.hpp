@@ -1,5 +1,5 @@
 // api/kafka/share/share_partition.hpp: the records of one partition in one share group, as a state machine without I/O.
-// docs/internals/share-groups.md has its rules.
+// docs/internals/share-groups.md has its rules. share_order.cpp has the parts that only ordered groups use.
 //
 //                  delivery               Accept, Gap
 //   available ──────────────────▶ locked ─────────────▶ done
@@ -21,6 +21,7 @@
 #include <string_view>
 #include <vector>
 
+#include "api/kafka/share/key_order.hpp"
 #include "api/kafka/share/lock_ledger.hpp"
 #include "api/kafka/share/share_messages.hpp"
 #include "protocol/group_configs.hpp"
@@ -64,6 +65,8 @@ class SharePartition {
     std::uint32_t count = 0;
     // A read of this many offsets from `first` on covers the wanted records.
     std::uint32_t stretch = 0;
+    // The records whose keys are known are fewer than wanted, so the read has to bring further keys (OR1).
+    bool needs_keys = false;
   };
   // The record is locked, or backs off.
   struct Pending {
@@ -91,6 +94,15 @@ class SharePartition {
   // The partition begins at `first` now. `count_records` says how many records a range of offsets had.
   void lose_before(Offset first, const std::function<std::uint64_t(Offset, Offset)>& count_records);
 
+  // In an ordered group, the records from this offset on cannot be delivered until their keys are read (OR1).
+  Offset first_unread() const;
+  // Takes the keys from first_unread() on, and gives each of their records a slot, as far as the window allows.
+  void learn(const KeyRun& run);
+  // Unblocks the records whose predecessors are done. Until this call they are not available.
+  void unblock();
+  // The connections of these workers have closed, but their locks last (OR5).
+  void disconnect_all(const std::set<LockOwner>& owners);
+
   // Applies all of the well-formed batches or none (QU10). A renewed lock gets the deadline of `lock`.
   Code acknowledge(std::span<const AcknowledgementBatch> batches, const RecordLock& lock);
   // Applies an HTTP worker's verdict on a record that exists. Its lock may have been lost in a failover (QU15).
@@ -117,7 +129,8 @@ class SharePartition {
   std::uint32_t take_overruns() { return std::exchange(overruns_, 0); }
   // Returns the metadata to store with start(). A write that fails needs no end_write().
   std::string begin_write();
-  void end_write();
+  // The locks whose delivery is stored by this write last until `lock_deadline` (OR3).
+  void end_write(std::uint64_t lock_deadline = 0);
 
   Offset start() const { return slots_.empty() ? end_ : slots_.front().offset; }
   Offset window_end() const { return end_; }
@@ -125,7 +138,10 @@ class SharePartition {
   std::size_t open_records() const { return slots_.size(); }
   std::vector<Pending> pending(std::uint64_t now, std::size_t count_max) const;
   std::uint32_t locked() const { return locked_.records; }
-  state::LockCount lock_count() const { return locked_; }
+  // An ordered group stores each locked record as a retry (OR3).
+  state::LockCount lock_count() const {
+    return {locked_.records, settings_.orders_by_key ? locked_.records : locked_.retries};
+  }
   const state::ShareTotals& totals() const { return totals_; }
   Offset last_skipped() const { return last_skipped_; }
 
@@ -137,6 +153,10 @@ class SharePartition {
     // The record was locked as a suspect (QU7).
     bool is_suspect = false;
     bool backs_off = false;
+    // The record's key is known, and no earlier slot has the same one. Only ordered groups keep this up to date.
+    bool is_head = false;
+    // A worker that has no connection to this leader may be running the record, until its lock or back-off ends.
+    bool is_unattended = false;
     // The back-off has this length instead of the group's, unless the value is 0.
     std::uint32_t delay_ms = 0;
     // The lock or the back-off has begun at this time. Only differences count, so the time may wrap around.
@@ -161,9 +181,18 @@ class SharePartition {
   bool is_repeat(const Slot& slot) const {
     return settings_.retries_failed && slot.attempts + 1 >= settings_.attempts;
   }
-  bool has_turn(const Slot& slot) const {
-    return slot.is_available() && (slot.offset >= first_repeat_ || !is_repeat(slot));
+  bool is_deliverable(const Slot& slot) const {
+    return slot.is_available() && (slot.is_head || !settings_.orders_by_key);
   }
+  bool has_turn(const Slot& slot) const {
+    return is_deliverable(slot) && (slot.offset >= first_repeat_ || !is_repeat(slot));
+  }
+  Available available_in_order(Offset end, std::uint32_t wanted) const;
+  void learn_key(const Slot& slot, RecordKey key);
+  void learn_removed(Offset first, Offset end);
+  void await_former_workers(std::uint64_t waited_ms);
+  bool may_lock_again(const Slot* slot);
+  void store_lock(Slot& slot);
   std::uint32_t weight() const;
   std::optional<std::uint32_t> company_max(const Slot& slot, Offset batch_size) const;
   Code check(std::span<const AcknowledgementBatch> batches, LockOwner owner) const;
@@ -188,6 +217,8 @@ class SharePartition {
   // The slots ascend. A record before `end_` is done if it has no slot, and no call leaves a done slot behind.
   std::vector<Slot> slots_;
   bool has_done_slots_ = false;
+  KeyOrder order_;
+  bool are_heads_stale_ = false;
   // The done runs weigh this much. The value is computed when it is needed.
   mutable std::optional<std::uint32_t> done_weight_;
   state::ShareTotals totals_;

@@ -8,11 +8,6 @@
 namespace bellwether::kafka {
 namespace {
 
-// One step examines at most this many partitions (CA1). Passing over a partition is this many times cheaper.
-constexpr std::size_t examined_per_step = 64;
-constexpr std::size_t examination_cost = 64;
-constexpr std::size_t dispatch_cost_max = examined_per_step * examination_cost;
-constexpr std::size_t share_read_bytes_min = std::size_t{32} * 1024;
 constexpr std::uint64_t loss_log_interval_ms = 1'000;
 constexpr std::uint64_t overruns_kept_ms = 900'000;
 constexpr std::size_t listed_jobs_max = 200;
@@ -28,6 +23,11 @@ std::size_t bytes_per_record(std::span<const StoredBatch> batches) {
   return bytes / std::max<std::size_t>(count, 1) + 1;
 }
 
+std::uint64_t take_credit_time(GroupEnvironment& environment, const std::string& group) {
+  const auto entry = environment.credit_whole_at.extract(group);
+  return entry ? entry.mapped() : 0;
+}
+
 }  // namespace
 
 ShareQueue::ShareQueue(GroupEnvironment& environment, const ShareSettings& settings,
@@ -36,6 +36,7 @@ ShareQueue::ShareQueue(GroupEnvironment& environment, const ShareSettings& setti
       host_(*environment.share_host),
       settings_(settings),
       stored_(std::move(stored)),
+      credit_(settings.attempts_per_hour, environment.now, take_credit_time(environment, stored_.name())),
       writes_(environment),
       letters_(host_, stored_.name(), settings,
                {.records_of = [this](PartitionId id) -> SharePartition& { return load(id).records; },
@@ -56,6 +57,7 @@ void ShareQueue::on_started(state::ConsumerGroup stored, std::span<const StoredS
 // New settings may be the cure for expiring locks, and may raise the worker limit.
 void ShareQueue::on_settings() {
   overruns_ = {};
+  credit_.set_rate(settings_.attempts_per_hour, environment_.now);
   needs_dispatch_ = !waiters_.empty();
   for (const auto& [id, partition] : loaded_) swept_.insert(swept_.end(), id);
 }
@@ -106,19 +108,6 @@ void ShareQueue::after_change(Loaded& partition) {
 
 // ---- fetches
 
-std::uint64_t ShareQueue::wait(Waiter waiter) {
-  waiters_.emplace_hint(waiters_.end(), ++last_waiter_, std::move(waiter));
-  needs_dispatch_ = true;
-  return last_waiter_;
-}
-
-void ShareQueue::end_wait(std::uint64_t fetch) {
-  const auto found = waiters_.find(fetch);
-  if (found == waiters_.end()) return;
-  found->second.may_wait = false;
-  needs_dispatch_ = true;
-}
-
 // Returns nullopt if the partition's topic was deleted.
 std::optional<service::PartitionBounds> ShareQueue::follow_deletions(Loaded& partition) {
   const auto bounds = host_.bounds(partition.id);
@@ -133,89 +122,36 @@ bool ShareQueue::is_delayed(std::uint64_t append_ms) const {
   return settings_.delay_ms > 0 && host_.now_ms() < append_ms + settings_.delay_ms;
 }
 
-std::uint32_t ShareQueue::allowance(LockOwner owner) const {
-  if (draining_.contains(owner) && ledger_.holds_any(owner)) return 0;
-  return ledger_.allowance(owner, settings_.worker_locks_max);
-}
-
-// If nothing is available, the partition is made ready again when that may have changed.
-SharePartition::Available ShareQueue::examine(Loaded& partition, std::uint32_t wanted) {
-  const PartitionId id = partition.id;
-  const auto bounds = follow_deletions(partition);
-  if (!bounds) return swept_.insert(id), SharePartition::Available();
-  after_change(partition);
-  const bool rests = is_delayed(partition.delayed_append_ms);
-  const Offset end = std::min(bounds->end(isolation()), rests ? partition.delayed_offset : UINT64_MAX);
-  const Offset limit = partition.records.delivery_limit();
-  if (end > limit) full_window_until_ = environment_.deadline_in(0);
-  const bool may_grow = window_records_ < limits::share_group_window_records_max &&
-                        environment_.share_window_records < limits::share_window_records_max;
-  if (!may_grow || rests) swept_.insert(id);
-  const Offset allowed_end = may_grow ? end : std::min(end, partition.records.window_end());
-  partition.records.plan_repeats(allowed_end);
-  const auto available = partition.records.available(allowed_end, wanted);
-  if (available.count == 0 && !rests && end < limit) {
-    partition.growth =
-        host_.when_grown(stored_.name(), {.partition = id, .offset = end, .isolation = isolation()},
-                         lifetime_.guard([this, &partition] {
-                           make_ready(partition);
-                           if (!host_.bounds(partition.id)) swept_.insert(partition.id);
-                         }));
+std::vector<WantedKeys> ShareQueue::wanted_keys(const Claim& claim, const service::ReadResult& read) const {
+  std::vector<WantedKeys> wanted;
+  for (const service::ReadPosition& position : claim) {
+    const Loaded& partition = loaded_.at(position.partition);
+    if (!partition.needs_keys) continue;
+    const Offset unread = partition.records.first_unread();
+    const Offset limit = std::min(partition.records.delivery_limit(), unread + share_window_max);
+    for (const StoredBatch& batch : read.batches) {
+      if (batch.part != partition.id || !records::has_messages(batch)) continue;
+      const Offset first = std::max(batch.offset, unread);
+      const Offset end = std::min(batch.next(), limit);
+      if (first < end) wanted.push_back({batch, first, end});
+    }
   }
-  return available;
+  return wanted;
 }
 
-// Claims only as many partitions as the fetch needs, so that other fetches can read the rest meanwhile.
-ShareQueue::Claim ShareQueue::claim_for(Waiter& waiter, std::size_t& cost) {
-  Claim claim;
-  std::uint32_t wanted = std::min(waiter.records_max, allowance(waiter.owner));
-  for (auto next = ready_.upper_bound(waiter.seen_turn); next != ready_.end() && wanted > 0 &&
-                                                         claim.size() < claimed_partitions_max &&
-                                                         ++cost < dispatch_cost_max;) {
-    const auto current = next++;
-    waiter.seen_turn = current->first;
-    if (!std::ranges::binary_search(waiter.partitions, current->second)) continue;
-    Loaded& partition = load(current->second);
-    if (partition.is_read_alone && !claim.empty()) break;
-    ready_.erase(current);
-    cost += examination_cost;
-    const auto [first, count, stretch] = examine(partition, wanted);
-    partition.turn = count == 0 ? Turn::idle : Turn::claimed;
-    if (count == 0) continue;
-    claimed_.insert(partition.id);
-    // Locked and done records may lie between the available ones, and have to be read as well.
-    const std::size_t bytes = stretch * partition.record_bytes;
-    claim.push_back({partition.id, first, bytes + share_read_bytes_min, isolation()});
-    wanted -= partition.is_read_alone ? wanted : std::min(count, wanted);
+// All keys are learned before any record is locked, because unblocking costs as much as the whole window.
+void ShareQueue::learn_keys(Loaded& partition, Offset offset, std::span<const StoredBatch> batches,
+                            std::span<const KeyRun> runs) {
+  const Offset unread = partition.records.first_unread();
+  auto run = runs.begin();
+  for (const StoredBatch& batch : batches) {
+    if (!records::has_messages(batch)) continue;
+    if (run == runs.end() || is_delayed(batch.time_ms)) break;
+    partition.records.skip(std::exchange(offset, batch.next()), batch.offset);
+    if (run->first < batch.next()) partition.records.learn(*run++);
   }
-  return claim;
-}
-
-// An HTTP worker takes an empty response for an empty queue, so it waits for the partitions that others are reading.
-bool ShareQueue::awaits_other_read(const Waiter& waiter, std::size_t& cost) const {
-  return is_http_worker(waiter.owner) && !writes_.lacks_space() &&
-         std::ranges::any_of(claimed_, [&](PartitionId id) {
-           return ++cost, std::ranges::binary_search(waiter.partitions, id);
-         });
-}
-
-void ShareQueue::end_claim(Loaded& partition) {
-  partition.turn = Turn::idle;
-  claimed_.erase(partition.id);
-  needs_dispatch_ = !waiters_.empty();
-}
-
-void ShareQueue::dispatch() {
-  std::size_t cost = 0;
-  for (auto next = waiters_.begin(); next != waiters_.end();) {
-    const auto current = next++;
-    Claim claim = writes_.lacks_space() ? Claim() : claim_for(current->second, cost);
-    if (claim.empty() && cost >= dispatch_cost_max) return;
-    if (claim.empty() && (current->second.may_wait || awaits_other_read(current->second, cost))) continue;
-    environment_.defer(std::move(current->second.on_claim), std::move(claim));
-    waiters_.erase(current);
-  }
-  needs_dispatch_ = false;
+  partition.records.unblock();
+  if (partition.records.first_unread() > unread) ++learned_keys_;
 }
 
 // `batches` are those that a read from `offset` has returned for the partition. Those with a locked record go to `sent`.
@@ -244,8 +180,11 @@ std::vector<AcquiredRecords> ShareQueue::lock_batches(Loaded& partition, Offset 
   return acquired;
 }
 
-ShareQueue::Acquired ShareQueue::deliver(const Claim& claim, service::ReadResult& read, Delivery delivery) {
-  if (writes_.lacks_space()) delivery.records_max = 0;
+ShareQueue::Acquired ShareQueue::deliver(const Claim& claim, service::ReadResult& read, Delivery delivery,
+                                         const RecordKeys& keys) {
+  grow_credit();
+  delivery.records_max = writes_.lacks_space() ? 0 : std::min(delivery.records_max, deliverable());
+  if (settings_.attempts_per_hour > 0) delivery.completes_batch = false;
   std::vector<StoredBatch> batches = std::exchange(read.batches, {});
   if (claim.size() > 1) std::ranges::stable_sort(batches, {}, &StoredBatch::part);
   Acquired acquired;
@@ -256,6 +195,8 @@ ShareQueue::Acquired ShareQueue::deliver(const Claim& claim, service::ReadResult
         std::ranges::equal_range(batches, partition.id, {}, &StoredBatch::part);
     if (!own.empty()) partition.record_bytes = bytes_per_record(own);
     partition.is_read_alone = own.empty();
+    if (const auto runs = keys.find(partition.id); runs != keys.end())
+      learn_keys(partition, claim[at].offset, own, runs->second);
     auto locked = lock_batches(partition, claim[at].offset, own, result, delivery, read.batches);
     after_change(partition);
     end_claim(partition);
@@ -269,6 +210,7 @@ ShareQueue::Acquired ShareQueue::deliver(const Claim& claim, service::ReadResult
       make_ready(partition);
     }
   }
+  credit_.spend(delivery.records);
   if (delivery.needs_idle_worker) draining_.insert(delivery.lock.owner);
   // The partitions that had their turn go last.
   for (const auto& [id, locked] : acquired) make_ready(loaded_.at(id));
@@ -281,6 +223,21 @@ void ShareQueue::give_back(const Claim& claim) {
     partition.is_read_alone = false;
     end_claim(partition);
     make_ready(partition);
+  }
+}
+
+// The topic may have been deleted meanwhile, and its partitions unloaded.
+void ShareQueue::withdraw(const Acquired& acquired, LockOwner owner) {
+  for (const auto& [id, ranges] : acquired) {
+    const auto found = loaded_.find(id);
+    if (found == loaded_.end()) continue;
+    for (const AcquiredRecords& range : ranges) {
+      for (std::int64_t offset = range.first_offset; offset <= range.last_offset; ++offset)
+        found->second.records.unlock(static_cast<Offset>(offset), owner);
+      refund(static_cast<std::uint32_t>(range.last_offset - range.first_offset + 1));
+    }
+    after_change(found->second);
+    make_ready(found->second);
   }
 }
 
@@ -311,6 +268,7 @@ std::optional<ReceiptRefusal> ShareQueue::settle(PartitionId id, Offset offset, 
 void ShareQueue::unlock(PartitionId id, Offset offset, LockOwner owner, std::uint32_t delay_ms) {
   Loaded& partition = load(id);
   partition.records.unlock(offset, owner, delay_ms);
+  after_change(partition);
   make_ready(partition);
 }
 
@@ -320,6 +278,11 @@ void ShareQueue::release_all(const std::set<LockOwner>& owners) {
     partition.records.release_all(owners);
     after_change(partition);
   }
+}
+
+void ShareQueue::disconnect_all(const std::set<LockOwner>& owners) {
+  if (!settings_.orders_by_key) return release_all(owners);
+  for (auto& [id, partition] : loaded_) partition.records.disconnect_all(owners);
 }
 
 std::vector<StoredStart> ShareQueue::begin_write() {
@@ -343,7 +306,7 @@ void ShareQueue::on_stored(std::span<const StoredStart> written) {
   writes_.on_stored(written);
   for (const StoredStart& start : written) {
     Loaded& partition = loaded_.at(start.partition);
-    partition.records.end_write();
+    partition.records.end_write(environment_.deadline_in(settings_.lock_ms));
     make_ready(partition);
     const auto window = state::ShareWindow::decode(start.metadata);
     if (window.awaiting_letters() > 0) letters_.add(partition.id);
@@ -354,7 +317,9 @@ void ShareQueue::on_stored(std::span<const StoredStart> written) {
 }
 
 void ShareQueue::fail_pending(Code code) {
-  if (ledger_.has_backoffs()) environment_.backoffs_began_by_ms = environment_.real_time_ms();
+  if (settings_.orders_by_key ? !ledger_.is_empty() : ledger_.has_backoffs())
+    environment_.backoffs_began_by_ms = environment_.real_time_ms();
+  remember_credit();
   writes_.fail_waiting(code);
   for (auto& [number, waiter] : waiters_)
     environment_.defer(std::move(waiter.on_claim), tl::unexpected(code));
@@ -373,10 +338,11 @@ void ShareQueue::fail_pending(Code code) {
 std::uint64_t ShareQueue::due() const {
   if (needs_dispatch_) return 0;
   const bool rests = swept_.empty() && letters_.is_empty() && unlogged_.empty() && !writes_.lacks_space();
-  return rests ? UINT64_MAX : next_sweep_at_;
+  return rests && !awaits_clock() ? UINT64_MAX : next_sweep_at_;
 }
 
 void ShareQueue::work() {
+  grow_credit();
   if (next_sweep_at_ <= environment_.now) sweep();
   if (needs_dispatch_) dispatch();
 }

@@ -1,6 +1,6 @@
 // api/kafka/share/share_queue.hpp: all partitions of one share group, and the fetches that wait for their records. A
 // fetch claims partitions, reads them, and locks what it has read (QU7). No two fetches claim a partition at once, since
-// both would read the same records.
+// both would read the same records. queue_dispatch.cpp decides which fetch gets which partitions, and when.
 //
 //           a change, new records,             a fetch finds
 //           or a step of the clock             available records
@@ -19,6 +19,7 @@
 #include <vector>
 
 #include "api/kafka/groups/coordinated_group.hpp"
+#include "api/kafka/share/delivery_credit.hpp"
 #include "api/kafka/share/letter_queue.hpp"
 #include "api/kafka/share/share_host.hpp"
 #include "api/kafka/share/write_queue.hpp"
@@ -31,6 +32,11 @@ class ShareQueue {
  public:
   static constexpr std::size_t claimed_partitions_max = 60;
   using Claim = std::vector<service::ReadPosition>;
+  // These are the sorted partitions of one topic that a `take` lists.
+  struct Rank {
+    std::vector<PartitionId> partitions;
+    std::uint64_t seen_turn = 0;
+  };
   struct Waiter {
     // The partitions are sorted.
     std::vector<PartitionId> partitions;
@@ -41,6 +47,8 @@ class ShareQueue {
     LockOwner owner = LockOwner::none;
     // The fetch has examined the ready partitions up to this turn.
     std::uint64_t seen_turn = 0;
+    // If there are ranks, they divide the partitions, and the first one with an available record is served (PA3).
+    std::vector<Rank> ranks = {};
   };
   // An HTTP worker may add these to its verdict (QU19).
   struct Remarks {
@@ -62,13 +70,23 @@ class ShareQueue {
   // Returns the fetch's number for end_wait().
   std::uint64_t wait(Waiter waiter);
   void end_wait(std::uint64_t fetch);
-  // Locks records of the read, and leaves only their batches in it.
-  Acquired deliver(const Claim& claim, service::ReadResult& read, Delivery delivery);
+  // Returns the parts of the read whose keys deliver() needs. The list is empty unless the group is ordered (OR1).
+  std::vector<WantedKeys> wanted_keys(const Claim& claim, const service::ReadResult& read) const;
+  // Locks records of the read, and leaves only their batches in it. An ordered group may respond only when the delivery
+  // is stored (OR3).
+  Acquired deliver(const Claim& claim, service::ReadResult& read, Delivery delivery,
+                   const RecordKeys& keys = {});
+  // This number grows with each delivery that has learned new keys.
+  std::uint64_t learned_keys() const { return learned_keys_; }
   void give_back(const Claim& claim);
+  // Undoes a delivery that its worker has not got.
+  void withdraw(const Acquired& acquired, LockOwner owner);
+  // This many locked records have reached no worker, so they do not count for the group's rate.
+  void refund(std::uint32_t records);
   // Returns true if the worker may get no further records until it acknowledges some: it is at its limit, or a fetch has
-  // lately found records that wait for their window to move.
+  // lately found records that wait for their window to move. In an ordered group, each lock may block other records.
   bool awaits_acknowledgements(LockOwner owner) const {
-    return environment_.now < full_window_until_ || allowance(owner) == 0;
+    return settings_.orders_by_key || environment_.now < full_window_until_ || allowance(owner) == 0;
   }
 
   // For the next three functions the partition must have a start.
@@ -77,6 +95,8 @@ class ShareQueue {
                                        const RecordLock& lock, const Remarks& remarks = {});
   void unlock(PartitionId id, Offset offset, LockOwner owner, std::uint32_t delay_ms = 0);
   void release_all(const std::set<LockOwner>& owners);
+  // The connections of these workers have closed. That ends their attempts, unless the group is ordered (OR5).
+  void disconnect_all(const std::set<LockOwner>& owners);
   // This number grows with each change that has to be stored.
   std::uint64_t changes() const { return changes_; }
   // Calls `done` once all changes so far are stored, or have failed.
@@ -93,7 +113,7 @@ class ShareQueue {
   void fail_pending(Code code);
   bool is_idle() const {
     return waiters_.empty() && writes_.is_empty() && letters_.is_empty() && unlogged_.empty() &&
-           ledger_.is_empty();
+           ledger_.is_empty() && credit_.jobs() > 0;
   }
   std::map<PartitionId, state::LockCount> locked_records() const;
   std::uint64_t http_locks() const { return ledger_.http_locks(); }
@@ -103,6 +123,11 @@ class ShareQueue {
   const state::JobOutcomes& outcomes() const { return ledger_.outcomes(); }
 
  private:
+  // One step examines at most this many partitions (CA1). Passing over a partition is this many times cheaper.
+  static constexpr std::size_t examined_per_step = 64;
+  static constexpr std::size_t examination_cost = 64;
+  static constexpr std::size_t dispatch_cost_max = examined_per_step * examination_cost;
+
   enum class Turn : std::uint8_t { idle, ready, claimed };
   struct Loaded {
     PartitionId id{};
@@ -111,6 +136,8 @@ class ShareQueue {
     std::uint64_t turn_number = 0;
     // Older batches of other partitions have filled the last read.
     bool is_read_alone = false;
+    // The read in flight has to bring the keys of the records that it covers.
+    bool needs_keys = false;
     // The last read had this many bytes for each offset, which sizes the next one.
     std::size_t record_bytes = limits::share_fetch_bytes_max;
     std::size_t counted_records = 0;
@@ -132,13 +159,24 @@ class ShareQueue {
   std::optional<service::PartitionBounds> follow_deletions(Loaded& partition);
   bool is_delayed(std::uint64_t append_ms) const;
   std::uint32_t allowance(LockOwner owner) const;
+  // Returns how many records the group may deliver now (PA1, PA2).
+  std::uint32_t deliverable() const { return settings_.is_paused ? 0 : credit_.jobs(); }
+  // Returns true if each step of the clock has to look at the credit and the configs.
+  bool awaits_clock() const { return credit_.jobs() == 0 || (settings_.is_paused && !waiters_.empty()); }
+  void grow_credit();
+  void remember_credit();
+  void learn_keys(Loaded& partition, Offset offset, std::span<const StoredBatch> batches,
+                  std::span<const KeyRun> runs);
   std::vector<AcquiredRecords> lock_batches(Loaded& partition, Offset offset, std::span<StoredBatch> batches,
                                             const service::PartitionResult& result, Delivery& delivery,
                                             std::vector<StoredBatch>& sent);
   bool are_overruns_recent() const;
   SharePartition::Available examine(Loaded& partition, std::uint32_t wanted);
+  bool has_claimed(std::span<const PartitionId> partitions, std::size_t& cost) const;
   bool awaits_other_read(const Waiter& waiter, std::size_t& cost) const;
   void end_claim(Loaded& partition);
+  Claim claim_among(std::span<const PartitionId> partitions, std::uint64_t& seen_turn, std::uint32_t wanted,
+                    std::size_t& cost);
   Claim claim_for(Waiter& waiter, std::size_t& cost);
   void dispatch();
   void sweep();
@@ -152,6 +190,7 @@ class ShareQueue {
   // This copy is current for the partitions that are not loaded.
   state::ConsumerGroup stored_;
   LockLedger ledger_;
+  DeliveryCredit credit_;
   std::map<PartitionId, Loaded> loaded_;
   std::size_t window_records_ = 0;
 
@@ -173,6 +212,7 @@ class ShareQueue {
   std::uint64_t next_sweep_at_ = 0;
 
   std::uint64_t changes_ = 0;
+  std::uint64_t learned_keys_ = 0;
   WriteQueue writes_;
   LetterQueue letters_;
   std::set<PartitionId> unlogged_;

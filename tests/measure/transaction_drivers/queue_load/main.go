@@ -40,6 +40,7 @@ var (
 	fill       = flag.Int("fill", 0, "only produce this many jobs")
 	byHTTP     = flag.Bool("http", false, "the workers call Bellwether by HTTP, which needs -rate=0")
 	idle       = flag.Int("idle", 0, "this many HTTP workers wait at the empty topic `messages` meanwhile")
+	keys       = flag.Int("keys", 0, "the jobs have this many keys in turn; 0 gives them none")
 	began      = time.Now()
 )
 
@@ -161,7 +162,11 @@ func produce(awaitTurn func(sent int) bool) {
 	for sent := 0; awaitTurn(sent); sent++ {
 		job := make([]byte, jobBytes)
 		binary.BigEndian.PutUint64(job, uint64(time.Since(began)))
-		client.Produce(context.Background(), kgo.SliceRecord(job), func(_ *kgo.Record, err error) { check(err) })
+		record := kgo.SliceRecord(job)
+		if *keys > 0 {
+			record.Key = fmt.Append(nil, sent%*keys)
+		}
+		client.Produce(context.Background(), record, func(_ *kgo.Record, err error) { check(err) })
 	}
 	check(client.Flush(context.Background()))
 }

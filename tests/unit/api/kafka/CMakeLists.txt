@@ -7,4 +7,5 @@ bellwether_test(kafka_test
   DEPENDS kafka)
 bellwether_test(share_test
   SOURCES http_callers_test.cpp share_defaults_test.cpp share_lives_test.cpp share_partition_test.cpp share_window_model_test.cpp
+    share_order_lives_test.cpp share_order_test.cpp
   DEPENDS kafka ctl_decisions)

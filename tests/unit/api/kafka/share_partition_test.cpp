@@ -78,7 +78,7 @@ TEST_F(SharePartitionRules, AWindowOfUnfinishedRecordsPassesAStuckOneAndAReadCov
   EXPECT_EQ(partition.available(20'000, 5).stretch, 5U);
   acknowledge(0, 0, release, bob);
   store();
-  const auto [first, count, stretch] = partition.available(20'000, 5);
+  const auto [first, count, stretch, needs_keys] = partition.available(20'000, 5);
   EXPECT_EQ(std::tuple(partition.start(), first, count, stretch), std::tuple(0U, 0U, 1U, 1U));
 }
 

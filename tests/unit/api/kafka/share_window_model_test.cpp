@@ -112,7 +112,7 @@ class Life {
   void deliver() {
     follow_trim();
     const auto wanted = static_cast<std::uint32_t>(1 + pick(400));
-    const auto [first, count, stretch] = partition_->available(end_, wanted);
+    const auto [first, count, stretch, needs_keys] = partition_->available(end_, wanted);
     const auto oldest =
         std::ranges::find_if(jobs_, [](const auto& job) { return job.second.is_available(); });
     if (count == 0) return expect_reason_to_wait(oldest);

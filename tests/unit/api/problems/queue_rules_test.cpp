@@ -41,6 +41,26 @@ TEST_F(QueueRules, AChangedWindowIsProgressAndNoResetIsAdvised) {
   EXPECT_EQ(first().command, "bellwetherctl group mailers");
 }
 
+TEST_F(QueueRules, AStallNamesItsPauseOrItsOrder) {
+  configure("share.delivery.paused", "true");
+  EXPECT_EQ(found(), "");
+  EXPECT_EQ(found(200s), "stalled-group mailers");
+  EXPECT_THAT(first().summary, HasSubstr("because it is paused"));
+  EXPECT_EQ(first().command, "bellwetherctl queue mailers --resume");
+  configure("share.delivery.paused", "false");
+  configure("share.order", "key");
+  EXPECT_EQ(found(), "stalled-group mailers");
+  EXPECT_THAT(first().summary, HasSubstr("later jobs with the same key wait"));
+  EXPECT_EQ(first().command, "bellwetherctl group mailers --jobs");
+}
+
+TEST_F(QueueRules, WaitingForCreditIsNoStall) {
+  configure("share.delivery.rate", "1/h");
+  EXPECT_EQ(found(), "");
+  EXPECT_EQ(found(3'700s), "");
+  EXPECT_EQ(found(100s), "stalled-group mailers");
+}
+
 TEST_F(QueueRules, AJobThatLaterOnesKeepPassingIsReportedAfterAllItsAttempts) {
   configure("share.window.mode", "unfinished");
   for (std::uint32_t done = 1; done <= 3; ++done) {
