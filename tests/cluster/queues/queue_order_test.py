@@ -113,7 +113,7 @@ class PacedQueues(OrderTest, SharedClusterTest):
         self.create_jobs(b"job", configs={RATE: "1/h"})
         worker = self.http_worker()
         self.assertEqual(200, worker.settle("accept", worker.take()))
-        self.request("PUT", f"groups/{self.name}/{self.name}", type="share", offset=0)
+        self.request("PUT", f"groups/{self.name}/{self.name}", type="share", offset=0, back=True)
         self.assertEqual([], worker.take(wait="500ms"))
 
     def test_a_paused_queue_takes_verdicts_and_delivers_nothing_until_it_is_resumed(self) -> None:
