@@ -241,6 +241,13 @@ groups:
         annotations:
           summary: "An old transaction holds back the consumers of topic {{ $labels.subject }}"
           description: "bellwetherctl doctor names it. Restart its producer, or abort it as docs/transactions.md describes."
+      - alert: BellwetherOverdueTimers
+        expr: bellwether:problem{kind="overdue-timers"}
+        for: 5m
+        labels: {severity: warning, problem: overdue-timers}
+        annotations:
+          summary: "Timers of {{ $labels.subject }} are due and do not fire"
+          description: "bellwetherctl doctor says what they wait for."
       - alert: BellwetherCompactionOverdue
         expr: >
           max by (job) (bellwether_compaction_overdue_passes) > 0

@@ -24,6 +24,8 @@ struct HttpCall {
   std::optional<std::string> token = {};
   // This function gets the size of each chunk of a response as it arrives.
   std::function<void(std::size_t)> on_received = {};
+  // Unless this is empty, it is sent as the Idempotency-Key. The caller ensures that it is valid in a header.
+  std::string idempotency_key = {};
 };
 
 // A member ignores the tokens of requests on a connection that has logged in. So a program that forwards the

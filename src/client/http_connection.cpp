@@ -23,6 +23,7 @@ std::string text_of(const std::string& address, const HttpCall& call, const std:
   std::string text = call.method + " " + call.target + " HTTP/1.1\r\nHost: " + address + "\r\n";
   if (const TraceParent trace = read_traceparent(call.traceparent))
     text += "traceparent: " + to_string(trace) + "\r\n";
+  if (!call.idempotency_key.empty()) text += "Idempotency-Key: " + call.idempotency_key + "\r\n";
   text += headers;
   text += "Content-Length: " + std::to_string(call.body.size()) + "\r\n\r\n";
   return text += call.body;

@@ -30,7 +30,7 @@ add_executable(bellwetherctl
   schemas/connections.cpp schemas/copy_command.cpp
   services/hosts_command.cpp services/register_command.cpp services/service_options.cpp services/services_command.cpp
   topics/append_command.cpp topics/bench_command.cpp topics/group_commands.cpp topics/group_reset.cpp topics/group_view.cpp
-  topics/job_retention.cpp topics/queue_restore.cpp topics/queue_view.cpp
+  topics/job_retention.cpp topics/queue_restore.cpp topics/queue_view.cpp topics/timer_commands.cpp
   topics/message_line.cpp topics/message_printer.cpp topics/tail_command.cpp topics/topic_commands.cpp topics/topic_export.cpp topics/topic_file.cpp
   topics/topic_import.cpp topics/topic_options.cpp topics/topic_restore.cpp topics/topic_schema_restore.cpp
   topics/topic_writer.cpp topics/transactions_command.cpp)

@@ -156,6 +156,7 @@ constexpr CommandEntry command_table[] = {
     {Command::watch, "watch", run_any_watch},
     {Command::tail, "tail", run_tail},
     {Command::append, "append", run_append},
+    {Command::cancel, "cancel", run_cancel},
     {Command::logs, "topics", run_logs},
     {Command::log, "topic", run_log},
     {Command::readers, "groups", run_readers},

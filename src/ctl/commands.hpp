@@ -23,6 +23,7 @@ int run_watch(const Options& options);
 int run_bench(const Options& options);
 int run_tail(const Options& options);
 int run_append(const Options& options);
+int run_cancel(const Options& options);
 int run_logs(const Options& options);
 int run_log(const Options& options);
 int run_readers(const Options& options);

@@ -18,6 +18,7 @@
 #include "ctl/queues/queue_options.hpp"
 #include "ctl/schemas/connections.hpp"
 #include "ctl/services/service_options.hpp"
+#include "ctl/topics/timer_commands.hpp"
 #include "ctl/topics/topic_options.hpp"
 #include "settings/address.hpp"
 #include "settings/command_line.hpp"
@@ -162,6 +163,7 @@ settings::Command define_append(Options& options) {
        .reader = settings::into_switch(options.log.is_tombstone),
        .excludes = {"MESSAGE", "--file"},
        .needs = "--key"});
+  add_timer_flags(append, options);
   return append;
 }
 
@@ -410,7 +412,7 @@ settings::Command define_wait(Options& options) {
 std::vector<settings::HelpSection> help_sections() {
   return {{"Topics and consumer groups",
            {"append", "tail", "topics", "topic", "groups", "group", "transactions"}},
-          {"Work queues", {"queue", "queues", "work", "redrive"}},
+          {"Work queues", {"queue", "queues", "work", "redrive", "cancel"}},
           {"Key-value store", {"get", "put", "delete", "keys", "export", "import"}},
           {"Locks and cron jobs", {"lock", "locks", "jobs"}},
           {"Service discovery", {"services", "register", "deregister", "hosts"}},
@@ -436,6 +438,7 @@ settings::Command define(Options& options) {
                        define_watch(options),
                        define_tail(options),
                        define_append(options),
+                       define_cancel(options),
                        talking(Command::logs, "list topics with their partitions, sizes and lag", options),
                        define_log(options),
                        talking(Command::readers, "list consumer groups and their lag", options),

@@ -28,6 +28,7 @@ enum class Command {
   watch,
   tail,
   append,
+  cancel,
   logs,
   log,
   readers,
@@ -132,6 +133,14 @@ struct LogOptions {
   bool is_by_name() const { return !name.empty() || part || !reader.empty(); }
 };
 
+// These are the flags for timers, of `queue`, `topic`, `append` and `cancel`.
+struct TimerOptions {
+  bool enables = false;
+  std::optional<std::chrono::milliseconds> delay;
+  std::optional<std::uint64_t> due_ms;
+  std::optional<std::string> id;
+};
+
 // These are the flags of `doctor` and `silence`.
 struct ProblemOptions {
   std::string scope;
@@ -155,6 +164,7 @@ struct Options {
   std::chrono::milliseconds timeout{10'000};
 
   LogOptions log;
+  TimerOptions timer;
 
   std::optional<ReadFrom> from;  // tail
   std::optional<std::uint64_t> limit;

@@ -11,11 +11,12 @@ bellwether_layer(node
   SOURCES
     access_files.cpp departure.cpp dev_mode.cpp descriptors.cpp dispatcher.cpp member_topics.cpp member_service.cpp node.cpp program.cpp relay.cpp
     append_check.cpp bucket_backup.cpp bucket_member.cpp compaction_runner.cpp member_states.cpp service_manager.cpp
-    copy_disposal.cpp file_watch.cpp job_relay.cpp setup_watch.cpp start_files.cpp stop_deadline.cpp syslog_drain.cpp
+    copy_disposal.cpp file_watch.cpp job_relay.cpp setup_watch.cpp start_files.cpp stop_deadline.cpp syslog_drain.cpp timer_runner.cpp
     options/host_names.cpp
     report/catch_up.cpp report/clock_watch.cpp report/security_watch.cpp report/election_history.cpp report/log.cpp
     report/topic_metrics.cpp report/member_metrics.cpp report/retention_watch.cpp report/disk_watch.cpp report/limit_watch.cpp
     report/link_watch.cpp report/metrics.cpp report/notices.cpp report/status.cpp report/step_meter.cpp report/story.cpp report/traces.cpp
+    report/timer_metrics.cpp
     links/address_book.cpp links/inbound.cpp links/member_file.cpp links/member_names.cpp links/peers.cpp
     links/remembered_addresses.cpp links/uplink.cpp
     engine/append_queue.cpp engine/compactor.cpp engine/durable_signal.cpp engine/engine.cpp engine/entry_attacher.cpp engine/entry_cache.cpp
@@ -33,7 +34,7 @@ bellwether_layer(node
     joining/reception.cpp joining/recovered_elsewhere.cpp joining/rejoining.cpp joining/service_reception.cpp
     joining/contact.cpp joining/observation.cpp joining/refusal_messages.cpp joining/verdicts.cpp
     joining/address_claims.cpp joining/founding_note.cpp joining/start_check.cpp joining/start_table.cpp joining/startup.cpp
-  DEPENDS bucket client login node_hello node_options service tracing settings transport storage replication compaction state election records codec protocol metrics base
+  DEPENDS bucket client login node_hello node_options service tracing settings transport storage replication compaction timers state election records codec protocol metrics base
   LIBRARIES bellwether_spdlog)
 # As one unit this layer would need too much memory, and would keep the other cores waiting.
 # It is divided by folders, so that a new source, or one that is compiled alone, changes only one of the two units.

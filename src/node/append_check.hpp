@@ -25,12 +25,13 @@ class AppendCheck {
   bool has_topic() const { return has_topic_; }
   bool has_rules() const { return rules_ != TopicRules(); }
   const Cost& cost() const { return cost_; }
-  // Returns the request as it is to be stored. Only a malformed record batch is refused.
+  // Returns the request as it is to be stored. Only a malformed record batch or an invalid timer is refused.
   Checked apply(AppendRequest request) const;
 
  private:
   TopicRules rules_;
   bool has_topic_ = false;
+  bool has_timers_ = false;
   std::int64_t now_ms_ = 0;
   Cost cost_;
 };

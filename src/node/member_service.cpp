@@ -9,6 +9,7 @@
 #include "node/options/host_names.hpp"
 #include "node/report/log.hpp"
 #include "node/report/story.hpp"
+#include "node/report/timer_metrics.hpp"
 #include "node/report/topic_metrics.hpp"
 #include "protocol/group_configs.hpp"
 #include "protocol/limits.hpp"
@@ -42,7 +43,11 @@ service::Service::LogMetrics MemberService::log_metrics(const service::GrantPtr&
                    engine_.shared_disk_report());
   census.set_locks(service::lock_counts_at(*this, engine_.replica().store().readers()));
   const Cost cost = census.cost();
-  return {cost, [census = std::move(census)] { return census.text(); }};
+  std::vector<service::TimerStatus> timers = logs_.timers();
+  std::erase_if(timers, [&view](const auto& status) { return !view.may_name(status.topic); });
+  return {cost + Cost{.records = timers.size()}, [census = std::move(census), timers = std::move(timers)] {
+            return census.text() + timer_metrics(timers);
+          }};
 }
 
 Packet MemberService::purge_topics(Index index) {

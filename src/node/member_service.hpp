@@ -64,6 +64,7 @@ class MemberService : public service::Service {
     store_.end();
     logs_.end();
   }
+  void on_appended(const Entry& entry) { logs_.on_appended(entry); }
   void on_decided(const Entry& entry) {
     logs_.on_decided(entry);
     compaction_.on_decided(entry);

@@ -9,6 +9,7 @@
 #include "node/reading/reading.hpp"
 #include "node/report/refusals.hpp"
 #include "protocol/limits.hpp"
+#include "protocol/timer_topics.hpp"
 #include "replication/topic_changes.hpp"
 
 namespace bellwether::node {
@@ -75,6 +76,7 @@ Subscription MemberTopics::watch_leadership(std::function<void()> changed) {
 
 void MemberTopics::on_step() {
   relay_.on_step();
+  timers_.on_step();
   if (const Leadership now = leadership(); std::exchange(told_, now) != now) tell_watchers();
 }
 
@@ -96,6 +98,13 @@ void MemberTopics::confirm(OnDone done) {
 }
 
 void MemberTopics::change(ChangeTopicRequest request, OnDone done) {
+  // An older leader does not know that this config needs a level, and would store it.
+  const auto level = engine_.replica().level_of(engine_.replica().leader_ballot().id);
+  if (level && *level < replication::timers_level && enables_timers(request.config_edits))
+    return done(tl::unexpected(refusal(ErrorCode::version,
+                                       "timers need level " + std::to_string(replication::timers_level) +
+                                           ", and the leader runs an older release",
+                                       "upgrade all members")));
   const state::Topic* topic = logs().find(request.id);
   if (request.action != ChangeTopicRequest::Action::trim || topic == nullptr ||
       !request.empty_ranges.empty() || !transactions().was_ever_used() || !leadership().is_here())
@@ -176,7 +185,8 @@ void MemberTopics::append(RecordBatch batch, OnBatchAppended done) {
                   .adds_partition = batch.adds_partition,
                   .transactional_id = batch.transactional_id,
                   .bearer = batch.bearer,
-                  .is_dead_letter = batch.is_dead_letter});
+                  .is_dead_letter = batch.is_dead_letter,
+                  .exceeds_timer_limit = engine_.refuses_new_timers() && !batch.only_cancels});
 }
 
 void MemberTopics::transact(const txn::Request& request, OnTransacted done) {

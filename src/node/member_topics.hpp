@@ -19,6 +19,7 @@
 #include "node/reading/tails.hpp"
 #include "node/relay.hpp"
 #include "node/report/refusals.hpp"
+#include "node/timer_runner.hpp"
 #include "service/topic_service.hpp"
 #include "service/topic_shares.hpp"
 
@@ -36,7 +37,11 @@ class MemberTopics : public service::TopicService {
         partitions_(io, engine) {}
 
   void on_step();
-  void on_decided(const Entry& entry) { partitions_.on_decided(entry); }
+  void on_appended(const Entry& entry) { timers_.on_appended(entry); }
+  void on_decided(const Entry& entry) {
+    partitions_.on_decided(entry);
+    timers_.on_decided(entry);
+  }
   void on_installed() { partitions_.on_installed(); }
   void end() { partitions_.end(); }
 
@@ -48,6 +53,7 @@ class MemberTopics : public service::TopicService {
   std::uint32_t default_partitions() const override { return engine_.replica().topic_defaults().partitions; }
   service::TopicUsage usage_of(const state::Topic& topic) const override;
   service::NodeRetention node_retention() const override;
+  std::vector<service::TimerStatus> timers() const override { return timers_.status(); }
   std::uint64_t now_ms() const override { return credible_now_ms(engine_.replica()); }
   Leadership leadership() const override;
   Subscription watch_leadership(std::function<void()> changed) override;
@@ -118,6 +124,7 @@ class MemberTopics : public service::TopicService {
   Relay relay_;
   PartitionReads partitions_;
   MisdatedBatches misdated_{io_, engine_, partitions_};
+  TimerRunner timers_{io_, *this, engine_};
   Leadership told_;
   std::vector<std::weak_ptr<std::function<void()>>> watchers_;
   std::list<std::shared_ptr<ReadIndex>> confirmations_;

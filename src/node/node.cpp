@@ -177,6 +177,7 @@ Engine::Events Node::engine_events() {
   };
   events.on_installed = [this](const replication::Snapshot& snapshot) { on_installed(snapshot); };
   events.on_decided = [this](const replication::DecidedEntry& decided) { on_decided(decided); };
+  events.on_appended = [this](const Entry& entry) { service_.on_appended(entry); };
   events.on_answer = [this](const Asker& asker, const replication::Answer& answer) {
     if (std::holds_alternative<replication::JoinDone>(answer)) levels_.note(engine_.replica().levels());
     dispatcher_.on_answer(asker, answer);

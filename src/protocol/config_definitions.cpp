@@ -85,6 +85,11 @@ std::span<const ConfigDefinition> config_definitions() {
        boolean,
        {},
        "Whether retention.ms spares unfinished jobs, and dead letters that were not redriven."},
+      // Kafka lacks this config, too.
+      {"timers.enable",
+       boolean,
+       {},
+       "Whether the records of NAME.timers become jobs of NAME at their times."},
       {"unclean.leader.election.enable", boolean, "false", majority}};
   return all;
 }

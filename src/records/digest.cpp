@@ -8,6 +8,7 @@
 
 #include "base/checksum.hpp"
 #include "base/little_endian.hpp"
+#include "records/timer_records.hpp"
 #include "records/unpacked.hpp"
 
 namespace bellwether::records {
@@ -45,6 +46,8 @@ std::uint32_t digest_of_batch(const Bytes& batch, std::uint32_t count) {
   for (std::uint32_t position = 0; position < unpacked.count(); ++position) {
     Message message = unpacked.message(position);
     std::erase_if(message.headers, is_of_tracing);
+    if (last_header(message, delay_header))
+      std::erase_if(message.headers, [](const Header& header) { return header.name == due_header; });
     if (message.key || !message.headers.empty()) {
       add_number(sum, details_marker);
       add_field(sum, message.key);

@@ -1,8 +1,8 @@
 // records/digest.hpp: tells a retry of an append from other messages under the same idempotency key (consensus.md, P3).
 //
 // A digest covers the keys, values and headers, in their order. It leaves out what a retry may change: the timestamps, the
-// compression, the headers of tracing, and whether the messages are plain or a record batch. It is never 0. The log stores it,
-// so every release must compute the same value.
+// compression, the headers of tracing, a timer's time if that comes from a delay, and whether the messages are plain or a record
+// batch. It is never 0. The log stores it, so every release must compute the same value.
 // Threads: any.
 #pragma once
 

@@ -26,6 +26,8 @@ struct Front {
   FieldReader headers;
   // These bytes encode the key, the value and the headers.
   std::string_view content;
+  // walk_messages() sets this to the value of the last header with a due time. A null value counts as empty.
+  OptionalBytes due = {};
 };
 
 // Consumes the next message of `messages`, and parses all of it except the headers.
@@ -60,7 +62,10 @@ template <typename Visit>
     std::int64_t headers = fields.varint(int32_varint_bytes_max);
     if (headers > std::int64_t{headers_max})
       return malformed("a message has more than " + to_string(headers_max) + " headers");
-    for (; headers > 0 && fields.is_good(); --headers) read_one_header(fields);
+    for (; headers > 0 && fields.is_good(); --headers) {
+      const Header header = read_one_header(fields);
+      if (header.name == due_header) front.due = header.value.value_or("");
+    }
     if (headers != 0 || !fields.is_good() || !fields.rest().empty())
       return malformed("its message " + to_string(position + 1) + " is malformed");
     if (!visit(position, start, front)) {
@@ -75,7 +80,7 @@ template <typename Visit>
 }  // namespace
 
 Result<std::size_t> check_messages(std::span<const std::byte> batch, const BatchHeader& header,
-                                   bool* lacks_key, std::uint32_t* checksum) {
+                                   bool* lacks_key, std::uint32_t* checksum, TimerCheck* timers) {
   const std::string_view stored = text_of(batch.subspan(batch_header_bytes));
   const auto check = [&](std::string_view messages) -> Result<std::size_t> {
     if (header.compression == Compression::lz4) {
@@ -85,6 +90,8 @@ Result<std::size_t> check_messages(std::span<const std::byte> batch, const Batch
     const auto is_in_order = [&](std::uint32_t position, std::size_t, const Front& front) {
       if (!front.key && lacks_key != nullptr) *lacks_key = true;
       if (checksum != nullptr) hash = Checksum::of(std::as_bytes(std::span(front.content)), hash);
+      if (timers != nullptr && (front.due || timers->expects_timers))
+        timers->add({front.key, !front.value, front.due, front.content.size()});
       return front.offset_delta == position;
     };
     const auto walked = walk_messages(messages, header.count, is_in_order);

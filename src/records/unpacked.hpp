@@ -22,6 +22,7 @@
 #include "base/result.hpp"
 #include "records/batch.hpp"
 #include "records/message.hpp"
+#include "records/timer_records.hpp"
 
 namespace bellwether::records {
 
@@ -86,10 +87,12 @@ class Unpacked {
 // Sets `*lacks_key` if a message has no key.
 // Sets `*checksum` to a hash of the keys, values and headers, which is never 0. It ignores timestamps and compression,
 // because a client may encode a retry anew. The log stores it, so every release must compute the same value (KA6).
+// Adds the messages to `*timers`, or only those with a due time unless it expects timers.
 // Errors: `message_size` if that size exceeds `unpacked_bytes_max`; otherwise `bad_message`. The error text
 //         is a reason such as "its message 3 is malformed".
 Result<std::size_t> check_messages(std::span<const std::byte> batch, const BatchHeader& header,
-                                   bool* lacks_key = nullptr, std::uint32_t* checksum = nullptr);
+                                   bool* lacks_key = nullptr, std::uint32_t* checksum = nullptr,
+                                   TimerCheck* timers = nullptr);
 
 // Returns an upper bound on the cost of `check_batch` plus `check_messages`, in constant time.
 Cost cost_to_check(std::span<const std::byte> batch);

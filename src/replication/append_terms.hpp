@@ -29,6 +29,8 @@ struct AppendTerms {
   std::string_view bearer = {};
   // Dead letters may use a share of the kept space (S5).
   bool is_dead_letter = false;
+  // The cluster has too many pending timers, and the batch is not known to only cancel some. Other topics ignore this.
+  bool exceeds_timer_limit = false;
 };
 
 }  // namespace bellwether::replication

@@ -5,6 +5,8 @@
 #include <string>
 #include <utility>
 
+#include "replication/quorum.hpp"
+
 namespace bellwether::replication {
 
 Core::Core(Options chosen, const StableState& stable, Ticks start)
@@ -133,6 +135,25 @@ void Core::agree_on_time() {
   std::vector<std::uint64_t> clocks;
   for (const auto& [voter, offset] : clock_offsets) clocks.push_back(now + offset);
   time.on_round(std::move(clocks), config().majority());
+}
+
+// The agreed time is up to two rounds old. A voter read its clock before its reply arrived, so that clock has advanced by
+// at least the ticks since then (TM4).
+std::uint64_t Core::reached_ms() const {
+  // The clocks and the ticks are each truncated to milliseconds.
+  constexpr std::uint64_t rounding_ms = 2;
+  std::vector<std::uint64_t> clocks;
+  for (const NodeId voter : config().voters()) {
+    const auto offset = peer(voter).clock_offset;
+    if (voter == options.self) {
+      clocks.push_back(time.own_ms());
+    } else {
+      clocks.push_back(offset && answers(voter) ? now + *offset : 0);
+    }
+  }
+  const std::uint64_t reached =
+      clocks.empty() ? 0 : largest_on_majority(std::move(clocks), config().majority());
+  return reached - std::min(reached, rounding_ms);
 }
 
 void Core::follow_disk() {

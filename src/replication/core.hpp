@@ -102,6 +102,7 @@ struct Core {
   bool has_kept_space() const { return room <= Room::kept; }
   bool keeps_archive() const { return has_met_archive || log.decided_state().has_retention(); }
   void agree_on_time();
+  std::uint64_t reached_ms() const;
   // Returns the end of the log for the election's ranks. A later leader may have replaced the undecided entries of an
   // earlier ballot, so those do not count (E4).
   Index ranked_last() const { return log.last_ballot() < bully.leader() ? log.decided() : log.last(); }

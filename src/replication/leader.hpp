@@ -16,6 +16,7 @@
 #include "protocol/command.hpp"
 #include "protocol/messages.hpp"
 #include "protocol/packets.hpp"
+#include "protocol/timer_topics.hpp"
 #include "replication/append_terms.hpp"
 #include "replication/candidate.hpp"
 #include "replication/compactions.hpp"
@@ -69,6 +70,7 @@ class Leader {
   void append_to(RequestId request, Group group, Bytes messages, AppendTerms terms);
   void change_log(RequestId request, const ChangeLogRequest& change);
   void copy(RequestId request, std::vector<PassEntry> entries);
+  void fire(RequestId request, Firing firing);
   void transact(RequestId request, const txn::Request& call);
   // Raises the log to this level if every member supports it. Returns true if the log has the level then.
   bool raise_level(std::uint32_t level);
@@ -136,6 +138,8 @@ class Leader {
   bool has_majority_with_plenty() const;
   // Returns true after refusing the request, if its topic has used up its share.
   bool refuse_for_share(RequestId request, const Group& group, const AppendTerms& terms);
+  // Returns true after refusing the request, if the topic has timers.
+  bool refuse_for_timer_limit(RequestId request, TopicId id);
   void follow_space();
   bool waits_for_cleaners() const { return core_.now < waits_for_cleaners_until_; }
   std::variant<Answer, EntryContent> decide(const ChangeLogRequest& change);

@@ -53,6 +53,7 @@ bool Leader::has_majority_with_plenty() const {
 
 bool Leader::refuse_for_share(RequestId request, const Group& group, const AppendTerms& terms) {
   const TopicId topic = core_.log.tail_state().logs().find(group.part)->topic_id;
+  if (terms.exceeds_timer_limit && refuse_for_timer_limit(request, topic)) return true;
   auto cause = shares_.refuse(topic, group.bytes, terms.is_dead_letter);
   if (!cause) return false;
   core_.refuse(request, ErrorCode::disk_full, *std::move(cause));

@@ -25,6 +25,8 @@ struct PeerFacts {
   bool is_link_stuck = false;
   // Parts of a large message have arrived from the member in the running round (M5).
   bool is_sending = false;
+  // This is the clock in the member's last heartbeat reply, minus this node's ticks at its arrival, modulo 2^64.
+  std::optional<std::uint64_t> clock_offset = {};
 };
 
 }  // namespace bellwether::replication

@@ -178,6 +178,10 @@ void Replica::copy(RequestId request, std::vector<PassEntry> entries) {
   if (impl_->may_serve(request)) impl_->leader->copy(request, std::move(entries));
 }
 
+void Replica::fire(RequestId request, Firing firing) {
+  if (impl_->may_serve(request)) impl_->leader->fire(request, std::move(firing));
+}
+
 void Replica::purge_history(RequestId request) {
   if (impl_->may_serve(request)) impl_->leader->purge_history(request);
 }
@@ -345,6 +349,7 @@ const SnapshotPtr& Replica::base_snapshot() const { return impl_->core.log.base(
 bool Replica::keeps_archive() const { return impl_->core.keeps_archive(); }
 std::uint64_t Replica::stamp_ms() const { return impl_->core.wall_ms; }
 std::uint64_t Replica::agreed_ms() const { return impl_->core.time.agreed_ms(); }
+std::uint64_t Replica::reached_ms() const { return impl_->core.reached_ms(); }
 
 std::pair<Index, NodeId> Replica::awaited_archive() const {
   if (!impl_->archive_wait.is_waiting()) return {0, nobody};

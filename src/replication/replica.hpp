@@ -16,6 +16,7 @@
 
 #include "protocol/messages.hpp"
 #include "protocol/packets.hpp"
+#include "protocol/timer_topics.hpp"
 #include "replication/append_terms.hpp"
 #include "replication/backlog.hpp"
 #include "replication/disk_survey.hpp"
@@ -102,6 +103,8 @@ class Replica {
   // Appends those entries of compaction that fit the tail state (RT15), and answers AdminDone when they are
   // decided. The caller learns from the decided state which ones have fitted.
   void copy(RequestId request, std::vector<PassEntry> entries);
+  // Appends the jobs and the tombstones as one entry (TM5), and answers AdminDone when that is decided.
+  void fire(RequestId request, Firing firing);
   // Compacts the whole history of the store, and answers AdminDone when that is decided (RT26).
   void purge_history(RequestId request);
   // Answers TransactionDone or Refused. A `stage` that the transaction allows answers RunDone with the outcome of its
@@ -183,6 +186,8 @@ class Replica {
   std::pair<Index, NodeId> awaited_archive() const;
   // Returns the time by which data expires (RT22), or 0 if no majority has answered yet.
   std::uint64_t agreed_ms() const;
+  // Returns a time that a majority's clocks had reached at the last tick. Unlike agreed_ms(), it advances between rounds (TM4).
+  std::uint64_t reached_ms() const;
   // Returns the time that an entry would have got at the last tick.
   std::uint64_t stamp_ms() const;
   const state::Tables& decided_state() const;

@@ -307,6 +307,7 @@ void Replica::Impl::on(NodeId from, const HeartbeatReply& reply) {
   if (reply.memory) return;
   core.bully.on_reply(from, reply);
   if (leader) core.bully.resume_if_heard(core.config().voters());
+  if (reply.clock_ms && core.config().has(from)) core.peers[from].clock_offset = *reply.clock_ms - core.now;
   end_urgent_round_if_over();
 }
 

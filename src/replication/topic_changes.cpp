@@ -5,6 +5,7 @@
 
 #include "protocol/group_configs.hpp"
 #include "protocol/limits.hpp"
+#include "protocol/timer_topics.hpp"
 #include "protocol/topic_configs.hpp"
 #include "state/tables.hpp"
 
@@ -20,6 +21,13 @@ Refused refused_change(ErrorCode code, std::string reason) {
   return refused;
 }
 
+// Clients hash keys differently, so with several partitions a tombstone could miss its timer. Retention would delete
+// pending timers (TM2).
+bool suits_timers(const SetLog& set) {
+  const TopicPolicy policy = policy_of(set.configs);
+  return !target_of_timers(set.name).empty() && set.parts == 1 && policy.compacts && !policy.deletes;
+}
+
 TopicDecision decide_set(const state::Topics& topics, const state::Topic* topic,
                          const ChangeTopicRequest& change, const TopicDefaults& defaults) {
   const auto had = static_cast<std::uint32_t>(topic == nullptr ? 0 : topic->partitions.size());
@@ -29,6 +37,10 @@ TopicDecision decide_set(const state::Topics& topics, const state::Topic* topic,
   if (change.log == messages_log_name && (set.parts != 1 || policy_of(set.configs).compacts))
     return refused_change(ErrorCode::bad_packet,
                           "the topic messages has one partition and cannot be compacted; use another topic");
+  if (enables_timers(set.configs) && !suits_timers(set))
+    return refused_change(ErrorCode::bad_packet,
+                          "a topic with timers.enable=true is named NAME.timers, has one partition, and has "
+                          "the cleanup policy compact");
   if (topic != nullptr && set.parts == had && set.retain_ms == topic->retain_ms &&
       set.configs == topic->configs)
     return AdminDone{};
@@ -102,6 +114,7 @@ TopicDecision decide_change(const state::Topics& topics, const ChangeTopicReques
 }
 
 std::uint32_t level_for(const ChangeTopicRequest& change) {
+  if (enables_timers(change.config_edits)) return timers_level;
   if (keeps_unfinished(change.config_edits)) return state::kept_jobs_level;
   const TopicPolicy policy = policy_of(change.config_edits);
   const bool shortens =

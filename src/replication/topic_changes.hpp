@@ -11,9 +11,13 @@
 #include "protocol/entry.hpp"
 #include "protocol/topic_change.hpp"
 #include "replication/output.hpp"
+#include "state/tables.hpp"
 #include "state/topics.hpp"
 
 namespace bellwether::replication {
+
+// An older leader would store timers and never fire them.
+constexpr std::uint32_t timers_level = state::key_digests_level;
 
 // Returns the entry that does what is asked. If none is needed or possible, returns the answer, which only a confirmed leader may give.
 std::variant<Answer, EntryContent> decide_change(const state::Topics& topics,

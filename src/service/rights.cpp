@@ -13,6 +13,7 @@
 #include "protocol/error_answer.hpp"
 #include "protocol/group_configs.hpp"
 #include "protocol/program_write.hpp"
+#include "protocol/timer_topics.hpp"
 #include "protocol/topic_configs.hpp"
 
 namespace bellwether::service {
@@ -276,6 +277,11 @@ std::optional<ErrorAnswer> refuse_append(const GrantPtr& grant, const AppendRequ
 }
 
 std::optional<ErrorAnswer> refuse_change(const GrantPtr& grant, const ChangeTopicRequest& change) {
+  // The leader appends the jobs without a token, so whoever enables timers has to be allowed to do the same (TM1).
+  if (is_timer_topic(change.log, change.config_edits)) {
+    if (auto refusal = refuse_for(grant.get(), Need(OfTopic{Right::append, target_of_timers(change.log)})))
+      return refusal;
+  }
   return refuse_change_for(grant.get(), change);
 }
 

@@ -24,6 +24,7 @@
 #include "protocol/topic_change.hpp"
 #include "service/reply.hpp"
 #include "service/rights.hpp"
+#include "service/timer_status.hpp"
 #include "service/topic_reads.hpp"
 #include "state/batch_numbers.hpp"
 #include "state/kafka_transactions.hpp"
@@ -132,6 +133,8 @@ class TopicService {
     std::string bearer = {};
     // See replication::AppendTerms.
     bool is_dead_letter = false;
+    // The batch has only tombstones, so the limit of pending timers does not apply.
+    bool only_cancels = false;
   };
 
   virtual ~TopicService() = default;
@@ -170,6 +173,8 @@ class TopicService {
   virtual std::uint32_t default_partitions() const { return 1; }
   virtual TopicUsage usage_of(const state::Topic& topic) const = 0;
   virtual NodeRetention node_retention() const = 0;
+  // Returns the topics of timers in the order of their names. Only the leader knows them, once it has read them.
+  virtual std::vector<TimerStatus> timers() const { return {}; }
   // Asks the leader to change a topic, and responds with Done once logs() shows the change. `remove` and `trim` need the id from
   // logs(). Besides the errors of an append there are `no_log`, `log_exists`, `log_limit` (too many topics or partitions, or fewer
   // partitions than the topic has), `bad_packet` (an invalid name, or a change of `messages`) and `version`.

@@ -24,9 +24,9 @@ SUBJECTS = {
     "src/api/etcd": "etcd* grpc patroni rights beliefs logins_http",
     "src/api/grpc": "etcd* grpc checks logins_http",
     "src/api/http": "http bad_http log_calls console_calls committed_reads proxy readme shippers spellings rights "
-                    "logins_http kafka_queue_tools queue_* unapplied_input",
-    "src/api/kafka": "kafka* queue_* logins_kafka late_requests committed_reads rights topic_rules comparison",
-    "src/api/problems": "doctor hosts rights alerts start_files kafka_queue_tools aging shares",
+                    "logins_http kafka_queue_tools queue_* unapplied_input timers",
+    "src/api/kafka": "kafka* queue_* logins_kafka late_requests committed_reads rights topic_rules comparison timers",
+    "src/api/problems": "doctor hosts rights alerts start_files kafka_queue_tools aging shares timers",
     "src/api/registry": "registry_* rights schema_copy tail_decode dashboard_schemas doctor topic_copies",
     "src/api/syslog": "syslog* senders",
     "src/backup": BACKUPS,
@@ -37,7 +37,8 @@ SUBJECTS = {
     "src/ctl": f"{BACKUPS} clients ctl_failover group_repair jobs keys_as_text kafka_transactions locks log_tools "
                "manual packaging reading recover retention_settings revocation secret services spellings storage "
                "typing_mistakes waits watch purge doctor beliefs published_ports logins_programs data_owner "
-               "one_address kafka_queue_tools queue_commands wait_command old_copies hosts schema_copy tail_decode",
+               "one_address kafka_queue_tools queue_commands wait_command old_copies hosts schema_copy tail_decode "
+               "timers*",
     "src/ctl/schemas": "schema_copy tail_decode topic_copies",
     "src/election": f"{FAILOVER} links",
     "src/json_input": "topic_copies keys_as_text console_calls",
@@ -45,6 +46,7 @@ SUBJECTS = {
     "src/login": "logins* route_choice start_files",
     "src/metrics": "metrics",
     "src/node/syslog_drain.cpp": "syslog_delivery",
+    "src/node/timer_runner.cpp": "timers*",
     "src/node/engine": f"{FAILOVER} {TOPICS} disk_faults full_disk repair retention isolation overload purge shares",
     "src/node/joining": "joining founder lone_nodes verdicts morning rejoin recover names kubernetes old_copies "
                         "forgotten_secret volume",
@@ -54,8 +56,8 @@ SUBJECTS = {
     "src/node/report": "metrics traces clock service watch audit isolation doctor logins_reports journal",
     "src/node/store": f"{STORE} revocation logins_revocation beliefs",
     "src/producer": "clients files killing log_tools journal stalled_producer",
-    "src/records": "batches_in_messages committed_reads compaction kafka kafka_clients",
-    "src/replication": f"{FAILOVER} {STORE} {TOPICS} churn recover stopping levels shares",
+    "src/records": "batches_in_messages committed_reads compaction kafka kafka_clients timers",
+    "src/replication": f"{FAILOVER} {STORE} {TOPICS} churn recover stopping levels shares timers*",
     "src/schema": "registry_*",
     "src/schema/avro": "avro_judge registry_*",
     "src/server": "manual dns grpc syslog* data_owner journal",
@@ -63,6 +65,7 @@ SUBJECTS = {
     "src/settings": "settings typing_mistakes spellings packaging logins_programs data_owner journal",
     "src/state": f"{STORE} {TOPICS} kafka_groups release aging",
     "src/storage": f"{DISKS} {BACKUPS} isolation kafka_timestamps",
+    "src/timers": "timers*",
     "src/tracing": "traces",
     "src/transport": f"{SECURITY} bad_* impostors links slow_links isolation overload route_choice syslog_delivery",
     "include": "library examples start",

@@ -11,7 +11,7 @@ import unittest
 TOP = pathlib.Path(__file__).resolve().parents[2]
 GUIDE = "docs/internals/hacking.md"
 SUFFIXES = (".cpp", ".hpp", ".py", ".md", ".txt", ".cmake", ".patch", ".yml", ".yaml", ".json", ".js", ".roff", "")
-RULE = r"(?:AG|CA|KV|LI|LO|OC|SC|SE|SR|SV|WA|[CDEFGHIKLMPQRSTX])[1-9]\d?"
+RULE = r"(?:AG|CA|KV|LI|LO|OC|SC|SE|SR|SV|TM|WA|[CDEFGHIKLMPQRSTX])[1-9]\d?"
 # Sizes are compared in bytes, and times in milliseconds.
 UNITS = {"KiB": 1024, "MiB": 1024 ** 2, "GiB": 1024 ** 3, "ms": 1, "s": 1000, "min": 60_000, "h": 3_600_000}
 CPP_UNITS = {"kib": 1024, "mib": 1024 ** 2, "milliseconds": 1, "seconds": 1000, "minutes": 60_000, "hours": 3_600_000}

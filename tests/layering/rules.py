@@ -17,6 +17,7 @@ MAY_INCLUDE = {
     "election": {"base", "protocol"},
     "state": {"base", "protocol"},
     "compaction": {"base", "protocol", "records", "state"},
+    "timers": {"base", "protocol", "records", "state"},
     "replication": {"base", "protocol", "records", "election", "state"},
     "storage": {"base", "protocol", "records", "state", "replication"},
     "backup": {"base", "protocol", "records", "state", "replication", "storage"},
@@ -36,7 +37,7 @@ MAY_INCLUDE = {
     "service": {"base", "access", "protocol", "state", "transport", "settings"},
     "login": {"base", "access", "codec", "storage", "transport", "settings", "service"},
     "node": {"base", "access", "metrics", "protocol", "codec", "election", "state", "replication", "storage", "transport", "settings",
-             "client", "records", "compaction", "tracing", "service", "bucket", "login"},
+             "client", "records", "compaction", "timers", "tracing", "service", "bucket", "login"},
 }
 MAY_INCLUDE["tools"] = set(MAY_INCLUDE) - {"producer", "ctl", "service", "login", "node"}
 
@@ -89,7 +90,7 @@ EXTRA = {("src/api/consul/*", "protocol/json_writer.hpp"), ("src/api/http/*", "p
          ("tools/bench/main.cpp", "ctl/access/login_renewal.hpp")}
 
 # The core is a pure function of its inputs: no I/O, no thread, no clock, no random source of its own.
-CORE = {"protocol", "election", "state", "replication", "compaction"}
+CORE = {"protocol", "election", "state", "replication", "compaction", "timers"}
 BANNED_IN_CORE = re.compile(
     r"(asio|spdlog|nlohmann|fmt)/|asio\.hpp$|sys/|"
     r"(thread|mutex|shared_mutex|condition_variable|atomic|future|semaphore|latch|barrier|stop_token|chrono|ctime|time\.h|"

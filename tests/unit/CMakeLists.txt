@@ -1,4 +1,4 @@
-foreach(folder base access metrics protocol records state compaction election replication storage backup transport settings tracing client
+foreach(folder base access metrics protocol records state compaction timers election replication storage backup transport settings tracing client
                bucket schema library producer ctl service login node api/http api/grpc api/catalog api/consul api/dns api/etcd api/problems
                api/registry api/syslog api/kafka
                agent bench)

@@ -18,11 +18,13 @@
 #include "api/http/ndjson.hpp"
 #include "api/http/query_names.hpp"
 #include "api/http/record_lines.hpp"
+#include "api/http/topics/timer_records.hpp"
 #include "api/http/topics/topic_bodies.hpp"
 #include "api/http/topics/topic_call.hpp"
 #include "base/percent.hpp"
 #include "protocol/entry_fields.hpp"
 #include "protocol/limits.hpp"
+#include "protocol/timer_topics.hpp"
 #include "records/builder.hpp"
 #include "records/key_hash.hpp"
 #include "service/rights.hpp"
@@ -32,7 +34,8 @@
 namespace bellwether::http {
 namespace {
 
-bool names_topic(AppendCall call) { return call == AppendCall::named_log || call == AppendCall::records; }
+bool names_topic(AppendCall call) { return call != AppendCall::messages && call != AppendCall::log_line; }
+bool is_for_timers(AppendCall call) { return call == AppendCall::timers || call == AppendCall::cancellation; }
 
 std::optional<std::uint64_t> positive(std::string_view text) {
   std::uint64_t value = 0;
@@ -184,13 +187,7 @@ asio::awaitable<Response> append_as(AppendCall call, Request request, Exchange& 
   const std::uint64_t now_ms = now_ms_at(exchange.service());
   const service::Actor actor{request.grant, request.client, "HTTP"};
   std::optional<ReadAppend> read = read_small_append(request, call, now_ms);
-  if (!read) {
-    const std::size_t bytes = request.message.size();
-    std::function<ReadAppend()> work = [request = std::move(request), call, now_ms]() mutable {
-      return read_append(std::move(request), call, now_ms);
-    };
-    read = co_await exchange.read_on_worker(std::move(work), bytes);
-  }
+  if (!read) read = co_await read_large_append(std::move(request), call, now_ms, exchange);
   if (const auto* refusal = std::get_if<Refusal>(&*read)) co_return response_of(*refusal);
   Exchange::Question question = [&exchange, &read, &actor](service::Service::OnAnswered done) {
     service::LogService* logs = exchange.service().logs();
@@ -225,6 +222,8 @@ std::optional<ReadAppend> read_small_append(Request& request, AppendCall call, s
   }
   const bool is_large = request.body().size() > limits::worked_at_once_bytes_max;
   if (is_large && call != AppendCall::log_line && is_lines(request)) return std::nullopt;
+  // Each line of a few bytes becomes a record with an id and headers.
+  if (call == AppendCall::timers && (is_large || is_lines(request))) return std::nullopt;
   if (const auto key = call == AppendCall::named_log ? message_key_of(request) : std::nullopt) {
     // Each two bytes of the body may be a line, which gets the key and the fields of a record.
     constexpr std::size_t record_bytes = 8;
@@ -233,6 +232,15 @@ std::optional<ReadAppend> read_small_append(Request& request, AppendCall call, s
       return std::nullopt;
   }
   return read_append(std::move(request), call, now_ms);
+}
+
+asio::awaitable<ReadAppend> read_large_append(Request request, AppendCall call, std::uint64_t now_ms,
+                                              Exchange& exchange) {
+  const std::size_t bytes = request.message.size();
+  std::function<ReadAppend()> work = [request = std::move(request), call, now_ms]() mutable {
+    return read_append(std::move(request), call, now_ms);
+  };
+  co_return co_await exchange.read_on_worker(std::move(work), bytes);
 }
 
 ReadAppend read_append(Request request, AppendCall call, std::uint64_t now_ms) {
@@ -246,9 +254,14 @@ ReadAppend read_append(Request request, AppendCall call, std::uint64_t now_ms) {
   if (auto refusal = read_lock(request, append)) return *std::move(refusal);
   if (auto refusal = is_named ? read_destination(request, append.to) : std::nullopt)
     return *std::move(refusal);
+  if (is_for_timers(call)) append.to.log = timer_topic_of(append.to.log);
   if (const auto why = service::refuse_append(request.grant, append)) return Refusal{403, *why};
   if (call == AppendCall::records) {
     auto refusal = read_record_lines(request.body(), now_ms, append);
+    return refusal ? ReadAppend(*std::move(refusal)) : ReadAppend(std::move(append));
+  }
+  if (call == AppendCall::cancellation) {
+    auto refusal = make_cancellation(request, now_ms, append);
     return refusal ? ReadAppend(*std::move(refusal)) : ReadAppend(std::move(append));
   }
   append.messages = std::move(request.message);
@@ -257,6 +270,10 @@ ReadAppend read_append(Request request, AppendCall call, std::uint64_t now_ms) {
     if (auto* refusal = std::get_if<Refusal>(&split)) return std::move(*refusal);
     append.count = std::get<Lines>(split).count;
     append.messages = std::move(std::get<Lines>(split).messages);
+  }
+  if (call == AppendCall::timers) {
+    auto refusal = make_timers(request, now_ms, append);
+    return refusal ? ReadAppend(*std::move(refusal)) : ReadAppend(std::move(append));
   }
   const auto key = is_named ? message_key_of(request) : std::nullopt;
   if (auto refusal = key ? add_message_key(*key, now_ms, append) : std::nullopt) return *std::move(refusal);

@@ -16,8 +16,9 @@
 namespace bellwether::http {
 
 // The original logger's call takes every body as one message, and answers a plain OK. The call for a named log also takes a part
-// and a key in its query. The call for records takes whole messages as JSON lines (record_lines.hpp).
-enum class AppendCall { messages, log_line, named_log, records };
+// and a key in its query. The call for records takes whole messages as JSON lines (record_lines.hpp). The
+// two calls for timers append to NAME.timers (topics/timer_records.hpp).
+enum class AppendCall { messages, log_line, named_log, records, timers, cancellation };
 
 // Unpacks the body if it is gzip, and splits it if it is lines.
 ReadAppend read_append(Request request, AppendCall call, std::uint64_t now_ms = wall_clock_ms());
@@ -25,6 +26,10 @@ ReadAppend read_append(Request request, AppendCall call, std::uint64_t now_ms = 
 // rest to read_append().
 std::optional<ReadAppend> read_small_append(Request& request, AppendCall call,
                                             std::uint64_t now_ms = wall_clock_ms());
+
+// Runs read_append() on a worker.
+asio::awaitable<ReadAppend> read_large_append(Request request, AppendCall call, std::uint64_t now_ms,
+                                              Exchange& exchange);
 
 asio::awaitable<Response> append_messages(Request request, Manner& manner, Exchange& exchange);
 asio::awaitable<Response> append_to_log(Request request, Manner& manner, Exchange& exchange);

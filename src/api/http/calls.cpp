@@ -26,6 +26,7 @@
 #include "api/http/topics/group_routes.hpp"
 #include "api/http/topics/job_routes.hpp"
 #include "api/http/topics/library_commit.hpp"
+#include "api/http/topics/timer_routes.hpp"
 #include "api/http/topics/topic_routes.hpp"
 #include "api/http/transaction_calls.hpp"
 #include "service/service.hpp"
@@ -205,9 +206,14 @@ const std::vector<Route> all = {
           {"offset,since,group,partition,limit,follow,key,contains,before,value_bytes,topic_id,local,"
            "uncommitted"}},
     Route{"/v1/topics/{topic}/messages", Method::post, Right::append, append_to_log,
-          messages_body("lines,partition,key")},
+          messages_body(
+              "lines,partition,key",
+              "it takes lines, partition and key; delay, at and id belong to /v1/topics/TOPIC/timers")},
     Route{"/v1/topics/{topic}/records", Method::post, Right::append, append_records,
           messages_body("partition")},
+    Route{"/v1/topics/{topic}/timers", Method::post, Right::append, set_timers,
+          messages_body("delay,at,id,key,lines")},
+    Route{"/v1/topics/{topic}/timers", Method::remove, Right::append, cancel_timer, {"id"}},
     Route{"/v1/groups", Method::get, Right::token, list_readers, {"local"}, judges_grant},
     Route{"/v1/groups/{group}", Method::get, Right::token, show_reader, {"local,jobs,idle"}, judges_grant},
     Route{"/v1/groups/{group}", Method::put, Right::token, configure_group, json_body(group_fields),

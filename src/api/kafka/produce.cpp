@@ -136,6 +136,8 @@ class Produce : public std::enable_shared_from_this<Produce> {
       for (; next_partition_ < topic.partitions.size(); ++next_partition_) {
         ProducePartition& partition = topic.partitions[next_partition_];
         if (!done.is_within(appended_per_step)) return append_rest_later();
+        if (partition.timers.expects_timers || partition.timers.has_due_header)
+          check_timers(topic.name, partition);
         if (rules && partition.error_code == Code::none && !partition.is_copy)
           partition.apply(*rules, static_cast<std::int64_t>(topics_.now_ms()));
         if (needs_copy(partition) && partition.records.size() > appended_per_step.bytes)
@@ -158,6 +160,13 @@ class Produce : public std::enable_shared_from_this<Produce> {
         !topics_.leadership().is_here())
       return std::nullopt;
     return topic->policy.rules;
+  }
+
+  // Only the leader refuses a batch for its topic's configs, since a follower's may be stale.
+  void check_timers(std::string_view name, ProducePartition& partition) const {
+    const state::Topic* topic = topics_.logs().find(name);
+    if (topic != nullptr && partition.error_code == Code::none && topics_.leadership().is_here())
+      partition.check_timers(name, topic->configs);
   }
 
   // Pauses the connection's later requests, and returns the function that resumes this one.
@@ -252,6 +261,7 @@ class Produce : public std::enable_shared_from_this<Produce> {
                                              request_.transactional_id,
                                              context_->version().number >= adds_partitions_from,
                                              partition.checksum};
+    batch.only_cancels = partition.timers.only_cancels;
     topics_.append(
         std::move(batch), context_->grant(),
         [self = shared_from_this(), target](const service::Reply<Appended>& response, txn::Status status) {

@@ -11,6 +11,7 @@
 #include "api/kafka/shared_messages.hpp"
 #include "protocol/entry.hpp"
 #include "protocol/limits.hpp"
+#include "protocol/timer_topics.hpp"
 #include "protocol/topic_rules.hpp"
 #include "records/batch.hpp"
 #include "records/message_set.hpp"
@@ -41,6 +42,7 @@ struct ProducePartition {
   std::uint32_t checksum = 0;
   bool lacks_key = false;
   bool is_copy = false;
+  records::TimerCheck timers;
 
   Code error_code = Code::none;
   std::optional<std::string> error_message;
@@ -89,7 +91,7 @@ struct ProducePartition {
   // Returns the decompressed size. A refused batch counts as the limit, which it may have reached.
   std::size_t check_records() {
     const auto bytes = records::check_messages(records.span(), header, &lacks_key,
-                                               header.producer_id >= 0 ? &checksum : nullptr);
+                                               header.producer_id >= 0 ? &checksum : nullptr, &timers);
     if (bytes) return *bytes;
     // Clients retry after CORRUPT_MESSAGE, which is useless if the producer itself built the batch wrongly.
     const bool is_too_large = bytes.error().code == std::errc::message_size;
@@ -123,6 +125,19 @@ struct ProducePartition {
                     "a timestamp is further from the leader's clock than the topic allows");
     if ((violations & violation::missing_key) != 0)
       refuse(Code::invalid_record, "the topic is compacted, so each record needs a key");
+  }
+
+  // In any other topic than an enabled one, a timer would run at once or never.
+  void check_timers(std::string_view topic, std::string_view configs) {
+    if (is_timer_topic(topic, configs)) {
+      if (!timers.problem.empty()) refuse(Code::invalid_record, timers.problem);
+    } else if (timers.has_due_header) {
+      refuse(Code::invalid_record,
+             timers.expects_timers
+                 ? timers_are_off(target_of_timers(topic))
+                 : "a record with the header bellwether-at is a timer, and belongs in the topic " +
+                       timer_topic_of(topic));
+    }
   }
 
   // Clients take the records that are not named for valid (KIP-467), so the list is complete or empty.
@@ -174,6 +189,7 @@ struct ProduceRequest {
   void prepare(std::int16_t) {
     for (ProduceTopic& topic : topic_data) {
       for (ProducePartition& partition : topic.partitions) {
+        partition.timers.expects_timers = !target_of_timers(topic.name).empty();
         if (acks < -1 || acks > 1) {
           partition.refuse(Code::invalid_required_acks, "acks has to be 0, 1 or all");
         } else if (records::is_message_set(partition.records.span())) {

@@ -54,6 +54,7 @@ struct Monitor::Facts {
     if (!is_current()) return result;
     check_topics(topics, *history, now, result);
     check_job_retention(members, topics, result);
+    check_timers(topics, result);
     check_services(store, nodes, *history, now, result);
     return result;
   }
@@ -81,6 +82,7 @@ Monitor::Facts Monitor::gather() const {
               history_,
               Time::clock::now()};
   if (topics.allows_share_groups()) facts.topics.dead_letter_topics = dead_letter_topics_in(topics.logs());
+  facts.topics.timers = topics.timers();
   if (const auto groups = service_.group_members()) {
     facts.topics.expiring_locks = groups->expiring_locks();
     facts.topics.job_outcomes = groups->job_outcomes();

@@ -20,6 +20,7 @@ namespace bellwether::problems {
 constexpr std::chrono::milliseconds down_after{1'000};
 constexpr std::chrono::seconds behind_after{15};
 constexpr std::chrono::minutes login_failing_after{1};
+constexpr std::chrono::minutes overdue_after{1};
 // Kafka Connect commits once a minute, and a transaction's usual timeout is a minute, too.
 constexpr std::chrono::seconds stalled_after{90};
 // This time applies to a group without consumers, and to a transaction that holds back only its own messages.
@@ -118,6 +119,7 @@ struct TopicFacts {
   service::HttpWorkersByGroup http_workers = service::HttpWorkersByGroup::value_type();
   // Only the leader has these counts, too.
   std::map<std::string, state::JobOutcomes> job_outcomes = {};
+  std::vector<service::TimerStatus> timers = {};
 };
 
 // These functions fill in `next`, from the facts and the history before them.
@@ -130,6 +132,7 @@ void check_shares(const MemberFacts& facts, Report& report);
 void check_members(const MemberFacts& facts, const History& history, Time now, Report& report);
 void check_topics(const TopicFacts& facts, const History& history, Time now, Report& report);
 void check_job_retention(const MemberFacts& member, const TopicFacts& facts, Report& report);
+void check_timers(const TopicFacts& facts, Report& report);
 void check_services(const state::Store& store, const consul::Nodes& nodes, const History& history, Time now,
                     Report& report);
 

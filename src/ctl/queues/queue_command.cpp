@@ -13,9 +13,11 @@
 #include "ctl/queues/letter_copies.hpp"
 #include "ctl/topics/job_retention.hpp"
 #include "ctl/topics/queue_view.hpp"
+#include "ctl/topics/timer_commands.hpp"
 #include "ctl/topics/topic_commands.hpp"
 #include "protocol/group_configs.hpp"
 #include "protocol/topic_name.hpp"
+#include "replication/topic_changes.hpp"
 #include "settings/shell_word.hpp"
 #include "state/tables.hpp"
 
@@ -40,6 +42,7 @@ class QueueSetup {
     }
     const std::uint32_t level = cluster_level();
     auto done = options_.pauses || options_.resumes ? set_pause() : add_missing();
+    if (done && options_.timer.enables) done = add_timers();
     if (level != 0 && level < needed_level_) {
       const std::string line = "raised the cluster to level " + std::to_string(needed_level_) +
                                ", so its members cannot go back to a release without that level";
@@ -215,6 +218,17 @@ class QueueSetup {
         .and_then([this] { return add_starts(); });
   }
 
+  Result<void> add_timers() {
+    if (serves_other_topics())
+      return failure(std::errc::invalid_argument,
+                     "--timers cannot be used, because the group " + name_ +
+                         " reads other topics; use bellwetherctl topic TOPIC --timers for each of them");
+    return enable_timers(options_, name_).map([this](const std::string& lines) {
+      if (!lines.empty()) needed_level_ = replication::timers_level;
+      changes_ += lines;
+    });
+  }
+
   Result<void> add_dead_letter_topic(const std::string& topic) {
     if (!is_log_name(topic) || std::exchange(letters_, topic) == topic) return {};
     return add_topic(topic, std::nullopt, true);
@@ -302,13 +316,14 @@ class QueueSetup {
 
 int run_queue(const Options& options) {
   QueueSetup setup(options);
-  const auto group = setup.run().and_then([&] { return ask_about_groups(options, setup.path()); });
+  auto group = setup.run().and_then([&] { return ask_about_groups(options, setup.path()); });
   if (!group) {
     if (!options.json) print(setup.changes());
     const char* state =
         setup.changes().empty() ? "" : "the queue is incomplete, and another run goes on with it: ";
     return not_done(state + group.error().what);
   }
+  add_timers_to_groups(options, *group);
   if (options.json) return print(group->dump(-1, ' ', true) + "\n");
   const std::string name = log_name_in(options);
   std::string text = setup.changes() + (setup.changes().empty() ? "" : "\n") + share_group_tables(*group);
@@ -324,6 +339,7 @@ int run_queue(const Options& options) {
 int run_queues(const Options& options) {
   auto response = ask_about_groups(options, "/v1/groups");
   if (!response) return not_done(response.error().what);
+  add_timers_to_groups(options, *response);
   if (options.json) {
     std::erase_if(response->at("groups").get_ref<Json::array_t&>(), std::not_fn(is_share_group));
     return print(response->dump(-1, ' ', true) + "\n");

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "ctl/common_flags.hpp"
+#include "ctl/topics/timer_commands.hpp"
 #include "ctl/topics/topic_options.hpp"
 #include "protocol/job_calls.hpp"
 #include "protocol/limits.hpp"
@@ -39,6 +40,7 @@ settings::Command define_queue(Options& options) {
                          .usual = "1",
                          .help = "create the topic with N partitions, or increase their number to N",
                          .reader = settings::into_whole_number(options.log.parts, 1, limits::log_parts_max)});
+  queue.flags.push_back(timers_flag(options));
   queue.flags.push_back(group_config_flag(options));
   queue.flags.push_back({.names = "--pause",
                          .help = "deliver no more jobs; running ones go on, and new ones wait",

@@ -20,6 +20,7 @@
 #include "ctl/http_calls.hpp"
 #include "ctl/output.hpp"
 #include "ctl/terminal.hpp"
+#include "ctl/topics/timer_commands.hpp"
 
 namespace bellwether::ctl {
 namespace {
@@ -166,10 +167,15 @@ class Append {
 
 int run_append(const Options& options) {
   if (options.log.is_tombstone) return append_tombstone(options);
-  if (options.file.empty()) return Append(options, STDIN_FILENO).run();
+  const auto append = [&options](int input) {
+    const TimerOptions& timer = options.timer;
+    return timer.delay || timer.due_ms || timer.id ? append_timers(options, input)
+                                                   : Append(options, input).run();
+  };
+  if (options.file.empty()) return append(STDIN_FILENO);
   const int file = ::open(options.file.c_str(), O_RDONLY | O_CLOEXEC);
   if (file < 0) return not_done(options.file + " cannot be read: " + std::generic_category().message(errno));
-  const int status = Append(options, file).run();
+  const int status = append(file);
   ::close(file);
   return status;
 }

@@ -5,6 +5,7 @@
 
 #include "ctl/cluster/reachable_members.hpp"
 #include "ctl/table.hpp"
+#include "ctl/topics/timer_commands.hpp"
 #include "ctl/topics/topic_commands.hpp"
 
 namespace bellwether::ctl {
@@ -44,6 +45,8 @@ bool has_delayed_jobs(const Json& group) {
   return is_share_group(group) && group.at("jobs").contains("delayed");
 }
 
+bool has_timers(const Json& group) { return is_share_group(group) && group.contains("timers"); }
+
 // Nodes of 0.3.0 and followers know no age.
 std::string oldest_job_cell(const Json& object) {
   const auto ms = number_at(object, "oldest_job_ms");
@@ -58,10 +61,12 @@ struct OptionalColumns {
   bool http_workers = false;
   bool letters = false;
   bool delayed = false;
+  bool timers = false;
 
   TableRow titles(TableRow row) const {
     row.emplace_back("oldest job");
     if (delayed) row.emplace_back("delayed");
+    if (timers) row.insert(row.end(), {"timers", "overdue"});
     if (http_workers) row.insert(row.end(), {"waiting takes", "held locks"});
     if (letters) row.emplace_back("to redrive");
     return row;
@@ -70,6 +75,7 @@ struct OptionalColumns {
   TableRow cells(TableRow row, const Json& group, const Json& part) const {
     row.push_back(oldest_job_cell(part));
     if (delayed) row.push_back(std::to_string(number_at(part.at("jobs"), "delayed").value_or(0)));
+    if (timers) row.insert(row.end(), {pending_timers_cell(part), overdue_timers_cell(part)});
     const Json workers = group.value("http_workers", Json());
     if (http_workers) row.insert(row.end(), {cell(workers, "waiting_takes"), cell(workers, "held_locks")});
     if (letters) row.push_back(cell(group, "letters_to_redrive"));
@@ -115,7 +121,8 @@ Result<Json> ask_about_groups(const Options& options, const std::string& path) {
 std::string share_groups_table(const Json& groups) {
   const OptionalColumns more{std::any_of(groups.begin(), groups.end(), has_http_workers),
                              std::any_of(groups.begin(), groups.end(), has_other_letter_count),
-                             std::any_of(groups.begin(), groups.end(), has_delayed_jobs)};
+                             std::any_of(groups.begin(), groups.end(), has_delayed_jobs),
+                             std::any_of(groups.begin(), groups.end(), has_timers)};
   std::vector<TableRow> rows = {
       more.titles({"share group", "workers", "topic", "waiting", "running", "failed"})};
   std::string notes;
@@ -144,7 +151,8 @@ std::string share_group_tables(const Json& group) {
     for (const Json& row : topic.at("offsets")) add_row(topic, row);
   }
   for (const Json& row : group.value("uncommitted", Json::array())) add_row(row, row);
-  const OptionalColumns more{has_http_workers(group), has_other_letter_count(group), has_delayed_jobs(group)};
+  const OptionalColumns more{has_http_workers(group), has_other_letter_count(group), has_delayed_jobs(group),
+                             has_timers(group)};
   return as_table({more.titles(
                        {"share group", "workers", "waiting", "running", "failed", "dead letters", "skipped"}),
                    more.cells(summary, group, group)}) +

@@ -5,6 +5,7 @@
 #include <cstdio>
 #include <map>
 #include <nlohmann/json.hpp>
+#include <ranges>
 #include <string>
 #include <vector>
 
@@ -20,6 +21,7 @@
 #include "ctl/terminal.hpp"
 #include "ctl/topics/group_view.hpp"
 #include "ctl/topics/job_retention.hpp"
+#include "ctl/topics/timer_commands.hpp"
 #include "protocol/config_definitions.hpp"
 #include "protocol/plain_json.hpp"
 
@@ -242,8 +244,9 @@ std::string show_topic(const Json& topic, const Options& options) {
     partitions.push_back({cell(partition, "partition"), cell(partition, "first"), cell(partition, "next")});
   const std::string held_back = transactions_holding_topic(options.members, options);
   return as_table({topic_heading(), row_of_topic(topic)}) + "\n" + compaction_table(topic) +
-         (options.log.configs.empty() ? "" : configs_table(topic)) + as_table(partitions) +
-         (held_back.empty() ? "" : "\n" + held_back) + problems_of("topic", log_name_in(options), options);
+         timers_table(options, topic) + (options.log.configs.empty() ? "" : configs_table(topic)) +
+         as_table(partitions) + (held_back.empty() ? "" : "\n" + held_back) +
+         problems_of("topic", log_name_in(options), options);
 }
 
 Json change_in(const LogOptions& asked) {
@@ -304,6 +307,20 @@ int empty_topic(const Options& options) {
   return done ? print_done(options, "the topic " + name + " is empty") : not_done(done.error().what);
 }
 
+// Other settings come first, or the topic would be created with the default number of partitions.
+int set_topic_with_timers(const Options& options) {
+  Options others = options;
+  others.timer.enables = false;
+  const bool has_others = !change_in(options.log).empty();
+  if (const int status = has_others ? run_log(others) : 0; status != 0) return status;
+  const auto changes = enable_timers(options, log_name_in(options));
+  if (!changes) return not_done(changes.error().what);
+  for (const auto line : std::views::split(*changes, '\n')) {
+    if (!line.empty()) warn(std::string(line.begin(), line.end()));
+  }
+  return has_others ? 0 : run_log(others);
+}
+
 // Explains why the topics' sizes add up to less than the data directory. Scripts hear of it only if it matters.
 void tell_disk_use(const Options& options) {
   constexpr std::uint64_t notable_dead_bytes = 16 * limits::mib;
@@ -335,6 +352,7 @@ int run_log(const Options& options) {
                            [](const Json& found) { return "its " + cell(found, "messages") + " messages"; });
   }
   if (asked.empties) return empty_topic(options);
+  if (options.timer.enables) return set_topic_with_timers(options);
   const Json change = change_in(asked);
   if (change.empty() && asks_for_list(options, path)) return run_logs(options);
   if (change.empty()) return print_answer(options, {.target = path}, show_topic);

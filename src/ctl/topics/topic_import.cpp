@@ -12,6 +12,7 @@
 #include "ctl/confirmation.hpp"
 #include "ctl/http_calls.hpp"
 #include "ctl/progress_line.hpp"
+#include "ctl/topics/timer_commands.hpp"
 #include "ctl/topics/topic_file.hpp"
 #include "ctl/topics/topic_writer.hpp"
 #include "records/key_hash.hpp"
@@ -56,6 +57,7 @@ Result<TopicFile> validate_topic_file(const std::filesystem::path& path) {
 // Creates the topic if it is missing. An existing topic keeps its settings, so the file's configs are dropped.
 Result<TopicFacts> topic_for_import(const Options& options, TopicFile& file) {
   const std::string name = log_name_in(options);
+  if (auto checked = check_takes_no_timers(options, name); !checked) return tl::unexpected(checked.error());
   auto topic = ask_about_topic(options, name);
   if (topic) file.configs.clear();
   if (!topic && topic.error().code == no_such_topic)

@@ -7,6 +7,7 @@
 #include "base/utf8.hpp"
 #include "client/http_client.hpp"
 #include "ctl/common_flags.hpp"
+#include "ctl/topics/timer_commands.hpp"
 #include "protocol/command.hpp"
 #include "protocol/config_definitions.hpp"
 #include "protocol/limits.hpp"
@@ -174,11 +175,13 @@ settings::Command define_log(Options& options) {
        .help = "expire messages older than this, such as 7d; with none, only the nodes' retention applies",
        .reader = into_retention(options.log.retain)});
   add_policy_flags(log, options.log);
-  log.flags.push_back({.names = "--remove",
-                       .help = "remove the topic, its messages and all committed offsets in it",
-                       .reader = settings::into_switch(options.log.removes),
-                       .excludes = {"--partitions", "--retention", "--retention-bytes", "--cleanup",
-                                    "--keep-tombstones", "--compact-after", "--compact-within", "--config"}});
+  log.flags.push_back(timers_flag(options));
+  log.flags.push_back(
+      {.names = "--remove",
+       .help = "remove the topic, its messages and all committed offsets in it",
+       .reader = settings::into_switch(options.log.removes),
+       .excludes = {"--partitions", "--retention", "--retention-bytes", "--cleanup", "--keep-tombstones",
+                    "--compact-after", "--compact-within", "--config", "--timers"}});
   settings::Flag empty{.names = "--empty",
                        .help = "delete all messages, but keep the topic and its settings",
                        .reader = settings::into_switch(options.log.empties),

@@ -16,12 +16,14 @@
 #include "ctl/http_calls.hpp"
 #include "ctl/progress_line.hpp"
 #include "ctl/topics/queue_restore.hpp"
+#include "ctl/topics/timer_commands.hpp"
 #include "ctl/topics/topic_schema_restore.hpp"
 #include "ctl/topics/topic_writer.hpp"
 #include "ctl/topics/window_translation.hpp"
 #include "protocol/config_definitions.hpp"
 #include "protocol/group_configs.hpp"
 #include "protocol/plain_json.hpp"
+#include "protocol/timer_topics.hpp"
 #include "records/unpacked.hpp"
 #include "settings/shell_word.hpp"
 #include "state/share_window.hpp"
@@ -31,6 +33,10 @@ namespace bellwether::ctl {
 namespace {
 
 Result<void> check_never_written(const Options& options, const std::string& name) {
+  // The job of a timer would shift the offsets of the restored messages (TM8).
+  for (const std::string& timers : {name, timer_topic_of(name)}) {
+    if (auto checked = check_takes_no_timers(options, timers); !checked) return checked;
+  }
   const auto topic = ask_about_topic(options, name);
   if (topic ? topic->next == 0 : topic.error().code == no_such_topic) return {};
   if (!topic) return tl::unexpected(topic.error());

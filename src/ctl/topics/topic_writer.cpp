@@ -11,6 +11,7 @@
 #include "ctl/commands.hpp"
 #include "ctl/http_calls.hpp"
 #include "protocol/group_configs.hpp"
+#include "protocol/timer_topics.hpp"
 #include "protocol/topic_configs.hpp"
 
 namespace bellwether::ctl {
@@ -141,7 +142,15 @@ void set_configs_of_copy(const Options& options, const std::string& topic, std::
   if (const auto keeps = find_config(configs, keep_unfinished_config))
     set_topic_configs(options, topic, edit_configs({}, config_edit(keep_unfinished_config, keeps)));
   configs = edit_configs(configs, config_edit(keep_unfinished_config, std::nullopt));
-  set_topic_configs(options, topic, std::move(configs));
+  // The copy may have timers that have fired since, so only the operator enables them (TM8).
+  const bool had_timers = enables_timers(configs);
+  set_topic_configs(options, topic, edit_configs(configs, config_edit(timers_config, std::nullopt)));
+  if (had_timers && !target_of_timers(topic).empty())
+    warn(
+        "the timers are off, since some may have fired or been cancelled after the copy was made. To let all "
+        "of them fire:\n"
+        "  bellwetherctl topic " +
+        topic + " --config " + std::string(timers_config) + "=true");
 }
 
 }  // namespace bellwether::ctl

@@ -8,6 +8,7 @@
 #include "base/assert.hpp"
 #include "base/wall_clock.hpp"
 #include "node/report/refusals.hpp"
+#include "records/unpacked.hpp"
 #include "state/state_encoding.hpp"
 #include "state/store_encoding.hpp"
 #include "storage/archive/manifest.hpp"
@@ -26,6 +27,16 @@ constexpr replication::Ticks far_seals_every_ms = 5;
 // Many small commands in one request are still small.
 bool has_large_commands(const RunRequest& request) {
   return request.commands.size() > request.count * AppendQueue::small_bytes_max;
+}
+
+// A large batch counts as new timers, since the I/O thread has no time to look into it.
+bool only_cancels_timers(const AppendRequest& request) {
+  if (!request.is_record_batch || target_of_timers(request.to.log).empty()) return false;
+  const auto header = records::read_header(request.messages.span());
+  records::TimerCheck timers{.expects_timers = true};
+  return header && records::cost_to_unpack(request.messages.span()).is_within(Workers::small) &&
+         records::check_messages(request.messages.span(), *header, nullptr, nullptr, &timers) &&
+         timers.only_cancels;
 }
 
 std::optional<std::uint64_t> message_bytes_max_of(const storage::LogStore& store) {
@@ -63,9 +74,12 @@ Engine::Engine(asio::io_context& io, const replication::Options& options,
       command_thread_(io, 1),
       timer_(io),
       window_({.paces_producers = options.paces_producers}),
-      append_queue_(
-          io, {.fits = [this](std::uint64_t bytes) { return has_capacity_for(bytes); },
-               .is_window_open = [this] { return window_.is_open(replica_) || !replica_.is_established(); }}),
+      append_queue_(io, {.fits = [this](std::uint64_t bytes) { return has_capacity_for(bytes); },
+                         .is_window_open =
+                             [this] {
+                               return (window_.is_open(replica_) && append_pause_.expired()) ||
+                                      !replica_.is_established();
+                             }}),
       large_commands_(io, {.turn_of =
                                [this](const transport::WaitQueue::Waiter&) {
                                  using Turn = transport::WaitQueue::Turn;
@@ -162,7 +176,9 @@ std::optional<replication::RequestId> Engine::append(Asker asker, const Group& g
 }
 
 std::optional<replication::RequestId> Engine::append(Asker asker, const AppendRequest& request) {
-  return append(std::move(asker), group_of(request), request.messages, terms_of(request),
+  replication::AppendTerms terms = terms_of(request);
+  terms.exceeds_timer_limit = refuses_new_timers_ && !only_cancels_timers(request);
+  return append(std::move(asker), group_of(request), request.messages, terms,
                 request.trace ? &request : nullptr);
 }
 
@@ -183,6 +199,21 @@ void Engine::copy(Asker asker, std::vector<PassEntry> entries, std::uint64_t byt
   const bool is_in_turn = append_queue_.on_append(bytes);
   core->copy(requests_.add(std::move(asker)), std::move(entries));
   if (is_in_turn) window_.on_messages(replica_, bytes);
+}
+
+void Engine::fire(Asker asker, Firing firing) {
+  const auto core = step();
+  const std::uint64_t bytes = firing.bytes();
+  if (!admit(asker, bytes)) return;
+  const bool is_in_turn = append_queue_.on_append(bytes);
+  core->fire(requests_.add(std::move(asker)), std::move(firing));
+  if (is_in_turn) window_.on_messages(replica_, bytes);
+}
+
+PauseHandle Engine::pause_appends() {
+  PauseHandle pause = append_pause_.lock();
+  if (!pause) append_pause_ = pause = std::make_shared<bool>();
+  return pause;
 }
 
 std::optional<replication::RequestId> Engine::run(Asker asker, const RunRequest& request) {
@@ -405,7 +436,9 @@ void Engine::persist(std::vector<replication::NumberedRecord> records) {
   for (const auto& [number, record] : records) {
     cache_.on_record(record);
     spans_.on_record(number, record);
-    if (const auto* truncated = std::get_if<replication::TruncateRecord>(&record)) {
+    if (const auto* appended = std::get_if<replication::AppendRecord>(&record)) {
+      for (const EntryPtr& entry : appended->entries) events_.on_appended(*entry);
+    } else if (const auto* truncated = std::get_if<replication::TruncateRecord>(&record)) {
       attacher_.on_truncated(truncated->from);
     } else if (std::holds_alternative<replication::CompactRecord>(record)) {
       follow_archive();

@@ -7,10 +7,12 @@
 #include <asio/steady_timer.hpp>
 #include <chrono>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "base/lifetime.hpp"
 #include "node/engine/append_queue.hpp"
 #include "node/engine/entry_attacher.hpp"
 #include "node/engine/entry_cache.hpp"
@@ -37,6 +39,8 @@ class Engine {
     std::function<void(std::vector<replication::RepairedEntry>)> on_repaired;
     std::function<void(const std::string&)> on_notice;
     std::function<void()> on_step;  // after each step whose output was handed on
+    // The entry has entered the log, and is not decided yet.
+    std::function<void(const Entry&)> on_appended = [](const Entry&) {};
     // Returns the IP:PORT of the working link to that member, or an empty text.
     std::function<std::string(NodeId)> linked_at = [](NodeId) { return std::string(); };
   };
@@ -89,6 +93,12 @@ class Engine {
   void run_later(Asker asker, RunRequest request,
                  std::function<void(std::optional<replication::RequestId>)> on_submitted);
   void copy(Asker asker, std::vector<PassEntry> entries, std::uint64_t bytes);
+  void fire(Asker asker, Firing firing);
+  // The append queue gives no turns while the handle exists.
+  [[nodiscard]] PauseHandle pause_appends();
+  // While this is set, topics of timers take only cancellations.
+  void refuse_new_timers(bool refuses) { refuses_new_timers_ = refuses; }
+  bool refuses_new_timers() const { return refuses_new_timers_; }
   // Producers and compaction wait in this queue, and commands pass it.
   AppendQueue& append_queue() { return append_queue_; }
   // Returns the member for which this leader slows producers down, or `nobody`.
@@ -173,6 +183,7 @@ class Engine {
   asio::steady_timer timer_;
   replication::AppendWindow window_;
   AppendQueue append_queue_;
+  std::weak_ptr<void> append_pause_;
   transport::WaitQueue large_commands_;
   // Without an archive on the disk, this one is empty and has the base as its cut.
   std::shared_ptr<const storage::Manifest> archive_;
@@ -188,6 +199,7 @@ class Engine {
   std::size_t open_steps_ = 0;
   bool ticked_ = false;  // since the last finish()
   bool is_timers_step_ = false;
+  bool refuses_new_timers_ = false;
   bool finishing_ = false;
   bool stopped_ = false;
 };

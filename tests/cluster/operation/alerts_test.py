@@ -91,6 +91,7 @@ CASES = {
     "HeldTopic": problem("held-topic"),
     "QueueFailingJobs": problem("failing-jobs"),
     "OldTransaction": problem("old-transaction"),
+    "OverdueTimers": problem("overdue-timers"),
     "CompactionOverdue": gauge("compaction_overdue_passes", 1, 0, silence("compaction-overdue", "cluster")),
     "RetentionCut": gauge('log_retention_cut{log="t"}', 1, ENDS, silence("retention-cut", "t")),
     "RefusesRequests": gauge('requests_refused_total{reason="busy"}', rising(1), 5),

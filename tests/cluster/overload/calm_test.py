@@ -13,6 +13,7 @@ import calm_log_cases  # noqa: F401
 import calm_login_cases  # noqa: F401
 import calm_registry_cases  # noqa: F401
 import calm_share_cases  # noqa: F401
+import calm_timer_cases  # noqa: F401
 import calm_transaction_cases  # noqa: F401
 from calm_cases import CASES, SCALE, Case
 from case import FOLDER, ClusterTest

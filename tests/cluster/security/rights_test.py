@@ -83,7 +83,7 @@ def rows() -> Iterator[tuple[str, str, str]]:
     """Returns protocol, need and name of each call. The name is the one in the metrics, which say logs and readers."""
     for protocol, need, calls in re.findall(r"^\| (\w+) \| (.*) \| (`.*) \|$", TABLE.read_text(), re.MULTILINE):
         for call in calls.split(", "):
-            if "/records" not in call and "/v1/groups/*/*/" not in call:
+            if not any(newer in call for newer in ("/records", "/timers", "/v1/groups/*/*/")):
                 call = call.replace("/v1/topics", "/v1/logs").replace("/v1/groups", "/v1/readers")
             yield protocol, need, call.replace("`", "`Kafka/", 1) if protocol == "Kafka" else call
 

@@ -159,6 +159,9 @@ class Cases:
             "GET /v1/logs/*/messages": [Http(method, "/v1/topics/app-log/messages")],
             "POST /v1/logs/*/messages": [Http(way, "/v1/topics/app-log/messages", "hello") for way in ("POST", "PUT")],
             "POST /v1/topics/*/records": [Http(method, "/v1/topics/app-log/records", {"message": "hello"})],
+            # The permission is checked first, and this topic has no timers.
+            "POST /v1/topics/*/timers": [Http(method, "/v1/topics/app-log/timers?delay=1h", "hello", status=404)],
+            "DELETE /v1/topics/*/timers": [Http(method, "/v1/topics/app-log/timers?id=a", status=404)],
             "DELETE /v1/topics/*/records": [Http(method, MAKE_LOG.target + "/records", before=(MAKE_LOG,))],
             "PUT /v1/readers/*": [Http(method, "/v1/groups/app-reader", {"configs": {"share.delivery.count.limit": n}},
                                        before=(SET_READER,)) for n in (3, None)],

@@ -12,6 +12,7 @@ BODIES: dict[str, Any] = {
     "/v1/topics/{topic}": {"partitions": 5},
     "/v1/topics/{topic}/messages": b"text",
     "/v1/topics/{topic}/records": {"message": "text"},
+    "/v1/topics/{topic}/timers": b"text",
     "/v1/groups/{group}": {"configs": {"share.delivery.count.limit": "3"}},
     "/v1/groups/{group}/{topic}": {"offset": "latest"},
     "/v1/decode": {"values": []},

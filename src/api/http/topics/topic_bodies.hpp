@@ -45,6 +45,7 @@ constexpr std::string_view topic_fields =
     "partitions,retention,retention_ms,retention_bytes,cleanup,configs,keep_tombstones,keep_tombstones_ms,"
     "compact_after,compact_after_ms,compact_within,compact_within_ms,"
     "name,id,messages,messages_is_upper_bound,next,appended,bytes,live_bytes,disk_bytes,oldest,offsets,"
+    "timers,"
     "defaults";
 
 struct TopicChange : ChangeTopicRequest {

@@ -12,6 +12,7 @@
 #include "protocol/config_definitions.hpp"
 #include "protocol/json_writer.hpp"
 #include "protocol/plain_json.hpp"
+#include "protocol/timer_topics.hpp"
 
 namespace bellwether::http {
 namespace {
@@ -31,6 +32,9 @@ struct TopicFacts {
   bool is_upper_bound = false;
   std::uint64_t bytes = 0;
   std::optional<std::uint64_t> oldest_ms = {};
+  bool has_timers = false;
+  // Only the leader has this.
+  std::optional<service::TimerStatus> timers = {};
 };
 using AllFacts = std::shared_ptr<std::vector<TopicFacts>>;
 
@@ -83,6 +87,7 @@ void find_oldest(const TopicCall::Ptr& call, const std::shared_ptr<FactSearch>& 
 void gather_next_facts(const TopicCall::Ptr& call, const std::shared_ptr<FactSearch>& search) {
   constexpr std::size_t partitions_per_step = 1'024;
   auto& topic_service = *call->service().logs();
+  const std::vector<service::TimerStatus> timers = topic_service.timers();
   for (std::size_t partitions = 0; !search->names.empty(); search->names.pop_front()) {
     if (partitions >= partitions_per_step)
       return continue_later(call, [call, search] { gather_next_facts(call, search); });
@@ -90,6 +95,9 @@ void gather_next_facts(const TopicCall::Ptr& call, const std::shared_ptr<FactSea
     if (topic == nullptr) continue;
     partitions += topic->partitions.size();
     TopicFacts facts{topic->name, topic->id, topic->retain_ms, topic->policy, topic_service.usage_of(*topic)};
+    facts.has_timers = is_timer_topic(topic->name, topic->configs);
+    const auto status = std::ranges::lower_bound(timers, topic->name, {}, &service::TimerStatus::topic);
+    if (status != timers.end() && status->topic == topic->name) facts.timers = *status;
     for (const PartitionId id : topic->partitions) {
       const auto bounds = topic_service.span(id, service::own_work).value_or(service::PartitionBounds{});
       const state::Partition& stored = *call->topics().find(id);
@@ -134,6 +142,12 @@ void write_facts(JsonWriter& out, const TopicFacts& topic) {
   out.number("live_bytes", topic.usage.live_bytes).number("disk_bytes", topic.usage.disk_bytes);
   if (topic.appended != next) out.number("appended", topic.appended);
   if (topic.is_upper_bound) out.flag("messages_is_upper_bound", true);
+  if (topic.timers) {
+    out.open_object("timers").number("pending", topic.timers->pending);
+    out.number("overdue_ms", topic.timers->overdue_ms).close_object();
+  } else if (topic.has_timers) {
+    out.raw("timers", "null");
+  }
 }
 
 std::string json_of_topics(const std::vector<TopicFacts>& topics) {
