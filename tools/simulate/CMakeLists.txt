@@ -17,9 +17,10 @@ add_library(simulation STATIC
   checks/archive_checks.cpp scenarios/retention.cpp world/archive_threads.cpp world/archives.cpp world/topic_load.cpp
   scenarios/compaction.cpp scenarios/shares.cpp checks/transaction_checks.cpp world/transaction_clients.cpp
   generators/load.cpp scenarios/bad_days.cpp scenarios/degraded.cpp scenarios/load_stage.cpp world/bandwidth.cpp
+  checks/timer_checks.cpp scenarios/timers.cpp world/timer_clients.cpp world/timer_runtime.cpp
   checks/model_steps.cpp child.cpp job.cpp plan.cpp shrink.cpp)
 target_include_directories(simulation PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
-target_link_libraries(simulation PUBLIC replication compaction storage memory_folder node_hello client_attempts)
+target_link_libraries(simulation PUBLIC replication compaction timers storage memory_folder node_hello client_attempts)
 # One seed is one run whatever the compiler: none of them may fuse a multiplication with an addition.
 target_compile_options(simulation PUBLIC -ffp-contract=off)
 # GCC 12 sees an overlap in every `"text" + string` at -O3 (its bug 105651).

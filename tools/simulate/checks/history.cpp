@@ -28,6 +28,10 @@ Tag tag_of(const Group& group, const Bytes& messages) {
   return tag;
 }
 
+bool is_of_firing(const Group& group) {
+  return group.is_record_batch && !group.is_copy && group.number.producer == 0 && group.key == no_key;
+}
+
 Bytes transactional_batch_with(Tag tag, const Group& group) {
   records::BatchBuilder builder;
   for (std::uint32_t i = 0; i < group.count; ++i) builder.add({.time_ms = static_cast<std::int64_t>(tag)});
@@ -56,7 +60,8 @@ std::vector<Tag> tags_of(const Entry& entry) {
   const Bytes messages = messages_of(entry);
   std::size_t at = 0;
   for (const Group& group : batch->groups) {
-    if (!group.is_marker) tags.push_back(tag_of(group, messages.slice(at, group.bytes)));
+    if (!group.is_marker && !is_of_firing(group))
+      tags.push_back(tag_of(group, messages.slice(at, group.bytes)));
     at += group.bytes;
   }
   return tags;
@@ -128,7 +133,7 @@ void History::place_groups(Index index, const Entry& entry, LogModel& logs) {
                       std::to_string(sequences_[group.producer]));
     }
     const LogModel::Placed placed = logs.place(group);
-    if (group.is_marker) continue;
+    if (group.is_marker || is_of_firing(group)) continue;
     const Tag tag = tag_of(group, bytes);
     if (group.producer != no_producer) place_of_producer(index, placed, group);
     if (denied_.contains(tag)) throw Violation("L12: stored after its client was told that it is not");

@@ -29,6 +29,8 @@ std::vector<Tag> tags_of(const Entry& entry);       // of its groups
 // Readers look into the header of a transactional batch, so this is a real record batch. The tag is its timestamp.
 Bytes transactional_batch_with(Tag tag, const Group& group);
 Tag tag_of(const Group& group, const Bytes& messages);
+// The leader makes the jobs and tombstones of timers itself, so they have no tag. Clients name all their record batches.
+bool is_of_firing(const Group& group);
 
 struct KnownMember {
   bool votes = false;

@@ -45,6 +45,7 @@ std::vector<Scenario> large_command_scenarios();
 std::vector<Scenario> named_log_scenarios();
 std::vector<Scenario> snapshot_scenarios();
 std::vector<Scenario> store_scenarios();
+std::vector<Scenario> timer_scenarios();
 
 const std::vector<Scenario>& all_scenarios();
 

@@ -136,6 +136,9 @@ class Cluster {
 
   // ---- time
   Ticks now() const { return world_->timeline.now(); }
+  std::uint64_t wall_ms(const Machine& machine) const {
+    return 1'700'000'000'000 + now() + machine.wall_ahead_ms;
+  }
   void after(Ticks delay, std::function<void()> action) { world_->timeline.after(delay, std::move(action)); }
   void run_for(Ticks duration);
   void run_to(Ticks time);
@@ -250,9 +253,6 @@ class Cluster {
   static Shape shape_after_recovery(Cluster& former, NodeId survivor);
   void write_initial_log();
   replication::Options options_of(const Machine& machine) const;
-  std::uint64_t wall_ms(const Machine& machine) const {
-    return 1'700'000'000'000 + now() + machine.wall_ahead_ms;
-  }
   void drain(Machine& machine, const std::vector<NodeId>& voters_before);
   void drain_checked(Machine& machine, const std::vector<NodeId>& voters_before);
   void tell_decided(const Machine& machine, const replication::Output& output) const;
