@@ -130,7 +130,7 @@ bool is_optional(const std::string& type, const std::string& field, bool is_arti
       "change-log.firsts", "purge.files", "purging.problem", "verify-bucket.term", "verify-bucket.ticket",
       "verifying-bucket.losses", "verifying-bucket.problem", "call-jobs.limit", "call-jobs.wait_ms",
       "call-jobs.receipts", "call-jobs.reason", "call-jobs.delay_ms", "call-jobs.unstarted", "jobs.refused",
-      "jobs.why",
+      "jobs.why", "call-jobs.later_logs", "jobs.log",
       // without it the packet is another one
       "promise.snap", "suffix.snap", "pull.sp", "accepted.sp", "snapshot.b", "leader.leader",
       "status.cluster", "members.members", "readindex.idx", "backup.upto"};
