@@ -46,10 +46,6 @@ class DeliveryCredit {
 
   // The count must not exceed jobs().
   void spend(std::uint32_t count) { units_ -= per_hour_ == 0 ? 0 : count * job; }
-  // These jobs were locked, but no worker has got them.
-  void refund(std::uint32_t count) {
-    units_ = std::max(units_, std::min(units_ + count * job, job + per_hour_ * saved_ms_min));
-  }
 
  private:
   static constexpr std::uint64_t hour_ms = 3'600'000;

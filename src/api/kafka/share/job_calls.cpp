@@ -266,8 +266,6 @@ class JobCall final : public ShareCall {
                              {reason, {}});
       for (const JobReceipt& job : kept_jobs->left_over)
         group.queue().unlock(job.partition, job.offset, owner_);
-      group.queue().refund(static_cast<std::uint32_t>(
-          kept_jobs->holes.size() + kept_jobs->undeliverable.size() + kept_jobs->left_over.size()));
     };
     // The next step keeps a long series of holes from growing the stack.
     in_group(correct, [this, kept_jobs] {

@@ -131,11 +131,6 @@ void ShareQueue::grow_credit() {
   if (was_spent && credit_.jobs() > 0) needs_dispatch_ = !waiters_.empty();
 }
 
-void ShareQueue::refund(std::uint32_t records) {
-  credit_.refund(records);
-  needs_dispatch_ = !waiters_.empty();
-}
-
 // Otherwise each failed write and each reset would give the group another job of credit.
 void ShareQueue::remember_credit() {
   auto& times = environment_.credit_whole_at;

@@ -234,7 +234,6 @@ void ShareQueue::withdraw(const Acquired& acquired, LockOwner owner) {
     for (const AcquiredRecords& range : ranges) {
       for (std::int64_t offset = range.first_offset; offset <= range.last_offset; ++offset)
         found->second.records.unlock(static_cast<Offset>(offset), owner);
-      refund(static_cast<std::uint32_t>(range.last_offset - range.first_offset + 1));
     }
     after_change(found->second);
     make_ready(found->second);

@@ -81,8 +81,6 @@ class ShareQueue {
   void give_back(const Claim& claim);
   // Undoes a delivery that its worker has not got.
   void withdraw(const Acquired& acquired, LockOwner owner);
-  // This many locked records have reached no worker, so they do not count for the group's rate.
-  void refund(std::uint32_t records);
   // Returns true if the worker may get no further records until it acknowledges some: it is at its limit, or a fetch has
   // lately found records that wait for their window to move. In an ordered group, each lock may block other records.
   bool awaits_acknowledgements(LockOwner owner) const {

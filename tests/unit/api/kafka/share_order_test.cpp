@@ -177,7 +177,6 @@ TEST(DeliveryCredit, AnIdleGroupSavesOneJobAndAFifthOfASecond) {
   DeliveryCredit credit(100 * 3'600, 0);
   EXPECT_EQ(credit.jobs(), 1U);
   credit.grow(UINT64_MAX / 2);
-  credit.refund(5);
   EXPECT_EQ(credit.jobs(), 21U);
   credit.set_rate(1, UINT64_MAX / 2);
   EXPECT_EQ(credit.jobs(), 1U);
