@@ -10,7 +10,6 @@
 namespace bellwether::node {
 
 std::string timer_metrics(std::vector<service::TimerStatus> topics) {
-  if (topics.empty()) return {};
   std::ranges::stable_sort(topics, std::greater(),
                            [](const auto& status) { return std::pair(status.overdue_ms, status.pending); });
   topics.resize(std::min(topics.size(), series_by_name_max));

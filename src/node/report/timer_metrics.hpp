@@ -10,7 +10,7 @@
 
 namespace bellwether::node {
 
-// Returns Prometheus' text, which is empty without such topics.
+// Returns Prometheus' text.
 std::string timer_metrics(std::vector<service::TimerStatus> topics);
 
 }  // namespace bellwether::node
