@@ -15,6 +15,11 @@
 #include "timers/scheduler.hpp"
 
 namespace bellwether::node {
+namespace {
+
+const StepName timers_step("timers");
+
+}  // namespace
 
 // Exactly one of these is pending at any time: the wait before look(), some reads, the worker, or a turn in the append queue.
 class TimerRunner::TopicRun : public std::enable_shared_from_this<TopicRun> {
@@ -54,7 +59,7 @@ class TimerRunner::TopicRun : public std::enable_shared_from_this<TopicRun> {
     return [weak = weak_from_this(), function = std::move(function)](auto&&... result) {
       const auto self = weak.lock();
       if (!self || !self->scheduler_) return;
-      self->step_.begin();
+      timers_step.begin();
       function(std::forward<decltype(result)>(result)...);
     };
   }
@@ -77,7 +82,6 @@ class TimerRunner::TopicRun : public std::enable_shared_from_this<TopicRun> {
   const PartitionId partition_;
   // This is null once the run has stopped.
   std::shared_ptr<timers::Scheduler> scheduler_;
-  const StepName step_{"timers"};
   asio::steady_timer timer_;
   Subscription growth_;
   bool is_waiting_ = false;
