@@ -3,11 +3,13 @@ import collections
 import datetime
 import http.client
 import random
+import threading
 import time
 
 import closed
 from backup_test import BackupTest
 from case import ClusterTest, programs, thorough, with_older_release
+from compaction_test import AT_ONCE, configure
 from harness.waiting import until
 from log_calls_test import call
 from small_kafka import Connection, with_gzip
@@ -56,10 +58,53 @@ class TimersThroughKills(ClusterTest):
         leader = self.cluster.wait_until_whole(3)
         wait_for_pending(leader, "jobs", 0)
         jobs = jobs_in(leader, "jobs")
-        self.assertEqual([], [key for key, count in collections.Counter(job["key"] for job in jobs).items() if count > 1])
+        counts = collections.Counter(job["key"] for job in jobs)
+        self.assertEqual([], [key for key, count in counts.items() if count > 1])
         self.assertEqual(expected, {job["key"]: int(job["message"]) for job in jobs})
         self.assertEqual([], [job for job in jobs if int(job["message"]) >
                               round(datetime.datetime.fromisoformat(job["time"]).timestamp() * 1000)])
+
+
+class TimersBesideOtherWork(ClusterTest):
+    def test_the_next_leader_fires_what_compaction_has_kept(self) -> None:
+        """The timers wait for their topic until the pass and the failover are over."""
+        self.cluster.start(3)
+        leader = self.cluster.wait_until_whole(3)
+        run_ctl(self.cluster, "topic", "jobs", "--timers")
+        call(leader, "DELETE", "/v1/topics/jobs")
+        due_ms = now_ms()
+        with Connection(leader.port) as kafka:
+            for records in ([timer(f"{n}", due_ms - n, b"%d" % n) for n in range(300)],
+                            [tombstone(f"{n}") for n in range(0, 300, 3)],
+                            [timer(f"{n}", due_ms + HOUR_MS) for n in range(1, 300, 3)]):
+                self.assertEqual(0, produce(kafka, "jobs.timers", with_gzip(batch_of(records)))["error"])
+        configure(leader, "jobs.timers", AT_ONCE)
+        until(lambda: len(jobs_in(leader, "jobs.timers")) <= 300, "the topic is compacted")
+        leader.kill()
+        leader = self.cluster.wait_until_serving()
+        call(leader, "PUT", "/v1/topics/jobs")
+        self.assertEqual([f"{n}" for n in range(299, 0, -3)], values_so_far(leader, "jobs"))
+        wait_for_pending(leader, "jobs", 100)
+
+    def test_timers_fire_while_compressed_batches_keep_coming(self) -> None:
+        """No such batch can be checked in the step that fires (TM6)."""
+        [node] = self.cluster.start(1)
+        run_ctl(self.cluster, "topic", "jobs", "--timers")
+        records = with_gzip(batch_of([timer(f"{n}", now_ms() + HOUR_MS, random.randbytes(20)) for n in range(50)]))
+        stopped = threading.Event()
+
+        def reschedule() -> None:
+            with Connection(node.port) as kafka:
+                while not stopped.is_set():
+                    produce(kafka, "jobs.timers", records)
+        producers = [threading.Thread(target=reschedule) for _ in range(4)]
+        for producer in producers:
+            producer.start()
+            self.addCleanup(producer.join)
+        self.addCleanup(stopped.set)
+        for _ in range(50):
+            self.assertEqual([], values_so_far(node, "jobs"))
+        self.assertTrue(all(producer.is_alive() for producer in producers))
 
 
 class TimersInBackups(BackupTest):

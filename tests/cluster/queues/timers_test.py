@@ -215,7 +215,8 @@ class Timers(SharedClusterTest):
     def test_librdkafka_sets_and_cancels_timers(self) -> None:
         def kcat(text: bytes, *flags: str) -> subprocess.CompletedProcess[bytes]:
             return subprocess.run(["kcat", "-P", "-b", self.node.address, "-t", f"{self.name}.timers", "-K:", "-Z",
-                                   "-X", "enable.idempotence=true", *flags], input=text, capture_output=True, timeout=60)
+                                   "-X", "enable.idempotence=true", *flags],
+                                  input=text, capture_output=True, timeout=60)
         kcat(b"a:never\nb:never\n", "-H", f"bellwether-at={now_ms() + HOUR_MS}", "-z", "zstd").check_returncode()
         kcat(b"a:moved\n", "-H", f"bellwether-at={now_ms()}").check_returncode()
         kcat(b"b:\n").check_returncode()
