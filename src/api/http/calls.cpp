@@ -205,10 +205,10 @@ const std::vector<Route> all = {
           read_log_messages,
           {"offset,since,group,partition,limit,follow,key,contains,before,value_bytes,topic_id,local,"
            "uncommitted"}},
-    Route{"/v1/topics/{topic}/messages", Method::post, Right::append, append_to_log,
-          messages_body(
-              "lines,partition,key",
-              "it takes lines, partition and key; delay, at and id belong to /v1/topics/TOPIC/timers")},
+    Route{
+        "/v1/topics/{topic}/messages", Method::post, Right::append, append_to_log,
+        messages_body("lines,partition,key",
+                      "it takes lines, partition, key; delay, at and id belong to /v1/topics/TOPIC/timers")},
     Route{"/v1/topics/{topic}/records", Method::post, Right::append, append_records,
           messages_body("partition")},
     Route{"/v1/topics/{topic}/timers", Method::post, Right::append, set_timers,
