@@ -144,21 +144,32 @@ def compare(systems: list[System], load: str, rounds: int, **options: float) -> 
         show(f"{load}, {key}", *(statistics.median(figures[key] for figures in turn) for turn in turns.values()))
 
 
+def measure_cost(ours: System, cluster: Cluster, queue: str, options: argparse.Namespace) -> None:
+    """Compares the cluster with itself: it has the same records, and its timers are on and off in turns."""
+    turns: dict[str, list[tuple[float, float]]] = {"false": [], "true": []}
+    for enabled in [*turns] * options.rounds:
+        changed = cluster.ctl("topic", f"{queue}.timers", "--config", f"timers.enable={enabled}")
+        assert changed.returncode == 0, changed.stderr
+        until(lambda: call(ours.address, "GET", f"/v1/topics/{queue}.timers").get("timers", {}) is not None,
+              "the leader has its index", 60, 0.2)
+        turns[enabled].append((lock_ms(ours), failover_ms(cluster, options.kills)))
+    for at, row in enumerate(("lock", "failover")):
+        show(f"{row} with and without timers, ms",
+             *(statistics.median(turn[at] for turn in turns[enabled]) for enabled in ("true", "false")))
+
+
 def measure(cluster: Cluster, theirs: System, options: argparse.Namespace) -> None:
     cluster.start(3)
     ours = System("bellwether", cluster)
-    print(f"{'':44}", *(f"{title:>12}" for title in (ours.name, theirs.name, "ratio")))
-    show("without timers: failover, ms", failover_ms(cluster, options.kills))
-    show("without timers: lock, ms", lock_ms(ours))
     stored = options.pending * SCATTER // (SCATTER - 1)
     queue, took_s = fire(ours, stored, SCATTER, options.lead)
     show("scattered, fired per s", stored / SCATTER / took_s)
     leader = cluster.wait_until_whole(3)
     others_kib = statistics.mean(rig.resident_kib(node) for node in cluster.nodes if node is not leader)
     show("leader's memory beyond a follower's, MB", (rig.resident_kib(leader) - others_kib) * 1024 / 1e6)
-    show("with timers: lock, ms", lock_ms(ours))
-    show("with timers: failover, ms", failover_ms(cluster, options.kills))
+    measure_cost(ours, cluster, queue, options)
     show("firing resumes after a failover, s", resumption_s(ours, cluster, queue))
+    print(f"{'':44}", *(f"{title:>12}" for title in (ours.name, theirs.name, "ratio")))
     theirs.run(theirs.new_queue(), "fill", count=options.pending, step=1, at=int(time.time() + 86_400) * 1000)
     compare([ours, theirs], "set", options.rounds, seconds=options.seconds)
     compare([ours, theirs], "late", options.rounds, seconds=options.seconds, calls_per_s=1000)
@@ -169,10 +180,10 @@ def measure(cluster: Cluster, theirs: System, options: argparse.Namespace) -> No
 def main() -> None:
     parser = rig.parser_of(__doc__)
     parser.add_argument("--pending", type=int, default=1_000_000, help="the timers that wait meanwhile")
-    parser.add_argument("--lead", type=float, default=40, help="the seconds that setting them may take")
+    parser.add_argument("--lead", type=float, default=45, help="the seconds that setting them may take")
     parser.add_argument("--seconds", type=int, default=10, help="the length of a turn")
     parser.add_argument("--rounds", type=int, default=3, help="the turns of each system")
-    parser.add_argument("--kills", type=int, default=9, help="the failovers with and without timers")
+    parser.add_argument("--kills", type=int, default=5, help="the failovers in a turn")
     options = parser.parse_args()
     with contextlib.closing(Cluster(options.bin, ["--quiet"])) as cluster, redis() as theirs:
         measure(cluster, theirs, options)

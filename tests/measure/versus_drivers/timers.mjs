@@ -91,11 +91,13 @@ const loads = {
 
   async set(system, {seconds}) {
     const end = Date.now() + seconds * 1000;
+    const cpuBefore = process.cpuUsage();
     let count = 0;
     await inParallel(64, async () => {
       while (Date.now() < end) await system.set(`timer-${count++}`, end + DAY_MS);
     });
-    return {per_s: count / seconds};
+    const {user, system: kernel} = process.cpuUsage(cpuBefore);
+    return {per_s: count / seconds, client_cpu_us: (user + kernel) / count};
   },
 
   // Each timer is set for a later time first, and then rescheduled, so there are two calls for each job.
