@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <charconv>
+#include <ranges>
 
 #include "base/ascii.hpp"
 #include "base/printable.hpp"
@@ -64,8 +65,9 @@ std::optional<std::string> refuse_group_value(const ConfigDefinition& definition
   if (definition.name == dead_letter_topic_config && !value.empty() &&
       (!is_log_name(value) || value.starts_with("__")))
     return "the name of a topic that does not begin with __";
-  if (definition.name == dead_letter_source_config && !value.empty() && !is_log_name(value))
-    return "the name of a topic";
+  if (definition.name == dead_letter_source_config &&
+      !std::ranges::all_of(copied_topics_in(value), is_log_name))
+    return "the name of a topic, or several with commas between them";
   if (definition.name == delivery_rate_config && !value.empty() && !rate_per_hour(value))
     return "a whole number with /s, /m or /h, from 1/h to 1000000/s";
   return definition.refuse(value);
@@ -86,7 +88,7 @@ std::span<const ConfigDefinition> group_config_definitions() {
       bounded("consumer.session.timeout.ms", "45000", 45'000, 60'000, unused),
       {dead_letter_copy_config, boolean, "false", "Whether a dead letter has the record's key and value."},
       {dead_letter_source_config, text, "",
-       "Only the dead letters of this topic's records have their key and value."},
+       "Only the dead letters of these topics' records have their key and value."},
       {dead_letter_topic_config, text, "", "The topic that gets a dead letter for each failed record."},
       bounded("share.assignment.interval.ms", "1000", 0, 15'000, unused),
       {offset_reset_config, text, "latest", "Where the group begins when it first subscribes to a topic."},
@@ -183,6 +185,14 @@ std::string edits_for_http_group(std::string_view configs) {
   return edits;
 }
 
+std::vector<std::string> copied_topics_in(std::string_view value) {
+  return value | std::views::split(',') | std::ranges::to<std::vector<std::string>>();
+}
+
+bool ShareSettings::copies_records_of(std::string_view topic) const {
+  return copies_records || std::ranges::contains(copied_topics, topic);
+}
+
 ShareSettings::ShareSettings(std::string_view configs) {
   const auto text = [configs](std::string_view name) {
     const ConfigDefinition& definition = *find_group_definition(name);
@@ -208,7 +218,7 @@ ShareSettings::ShareSettings(std::string_view configs) {
   heartbeat_interval_ms = integer("share.heartbeat.interval.ms");
   dead_letter_topic = text(dead_letter_topic_config);
   copies_records = ascii::equals_ignoring_case(text(dead_letter_copy_config), "true");
-  copied_topic = text(dead_letter_source_config);
+  copied_topics = copied_topics_in(text(dead_letter_source_config));
   retries_failed = text(failed_records_config) == "retry";
   backoff_ms = static_cast<std::uint32_t>(integer(retry_backoff_config));
   backoff_ms_max = static_cast<std::uint32_t>(integer(retry_backoff_max_config));

@@ -10,6 +10,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/expected.hpp"
 #include "protocol/config_definitions.hpp"
@@ -66,6 +67,9 @@ bool has_one_for_window_mode(std::span<const std::byte> bytes);
 bool has_one_for_kept_jobs(std::span<const std::byte> bytes);
 }  // namespace command
 
+// Returns the topics in a value of `dead_letter_source_config`, which has commas between them.
+std::vector<std::string> copied_topics_in(std::string_view value);
+
 struct ShareSettings {
   enum class Start : std::uint8_t { latest, earliest, by_duration };
 
@@ -75,7 +79,7 @@ struct ShareSettings {
   // Returns how long a record waits after this many attempts have ended without failing it (QU12).
   std::uint32_t backoff_after(std::uint8_t ended_attempts) const;
 
-  bool copies_records_of(std::string_view topic) const { return copies_records || topic == copied_topic; }
+  bool copies_records_of(std::string_view topic) const;
 
   // The start is nullopt unless it is set, because its default differs between Kafka's workers and HTTP's.
   std::optional<Start> start;
@@ -93,7 +97,7 @@ struct ShareSettings {
   std::string dead_letter_topic;
   // Letters have copies of the records of all topics, or else only of the topic with this name, which may be empty.
   bool copies_records = false;
-  std::string copied_topic;
+  std::vector<std::string> copied_topics;
   // A record that has run out of attempts, and gets no dead letter, repeats its last attempt (QU23).
   bool retries_failed = false;
   // The first three are 0 if they are turned off.

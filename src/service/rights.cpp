@@ -363,8 +363,7 @@ std::optional<ErrorAnswer> refuse_group_configs(const GrantPtr& grant, std::stri
   if (!grant || !edits_dead_letters(edits)) return std::nullopt;
   const ShareSettings after(edit_configs(configs, edits));
   // A group can come to read any topic, and the empty name stands for all of them.
-  if (after.copies_records || !after.copied_topic.empty()) {
-    const std::string_view copied = after.copies_records ? std::string_view() : after.copied_topic;
+  for (const std::string& copied : after.copies_records ? std::vector{std::string()} : after.copied_topics) {
     if (auto refusal = refuse(grant, OfTopic{Right::view, copied})) return refusal;
   }
   if (after.dead_letter_topic.empty()) return std::nullopt;

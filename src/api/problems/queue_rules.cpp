@@ -49,7 +49,7 @@ void check_dead_letters(const state::ConsumerGroup& group, const TopicFacts& fac
     return !settings.copies_records_of(source.name) &&
            std::ranges::any_of(facts.topics.partitions_of(source), has_start);
   };
-  if (settings.copied_topic.empty() || std::ranges::any_of(topics, is_taken_without_copy)) {
+  if (settings.copied_topics.empty() || std::ranges::any_of(topics, is_taken_without_copy)) {
     add("is compacted, and the letters have no keys",
         "Choose a topic without compaction, or copy each job's key and value into its letter:",
         command_on("group", group.name(), "--config " + std::string(dead_letter_copy_config) + "=true"));

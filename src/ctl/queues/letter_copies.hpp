@@ -5,12 +5,13 @@
 
 #include <nlohmann/json_fwd.hpp>
 #include <string>
+#include <vector>
 
 namespace bellwether::ctl {
 
-// Returns the edit as a JSON object, which is empty if `configs` has a choice already. `token` is the response of
-// GET /v1/token. `topic` is the group's only topic, or empty if it has several.
+// Returns the edit as a JSON object, which is empty if `configs` has a choice for these topics already. `token` is the
+// response of GET /v1/token. `topics` are those that the group reads, or none if they are unknown.
 nlohmann::json edit_for_copies(const nlohmann::json& configs, const nlohmann::json& token,
-                               const std::string& topic);
+                               const std::vector<std::string>& topics);
 
 }  // namespace bellwether::ctl

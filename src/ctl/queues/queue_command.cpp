@@ -136,7 +136,8 @@ class QueueSetup {
       topic = group_.at("topics").size() == 1 ? group_.at("topics").front().value("topic", "") : "";
     Json chosen = configs_;
     for (const auto& [name, value] : options_.log.configs) chosen[name] = value;
-    Json edits = edit_for_copies(chosen, token_, topic);
+    Json edits =
+        edit_for_copies(chosen, token_, topic.empty() ? std::vector<std::string>() : std::vector{topic});
     edits.update({{dead_letter_topic_config, name_ + ".dead"}, {retry_backoff_config, "5000"}});
     return edits;
   }

@@ -38,6 +38,7 @@ class WorkerGroup {
       if (topic.status != 200) co_return;
     }
     const Reply group = co_await ask("GET", path_, "");
+    if (group.status == 200 && topics_.size() > 1) co_await add_copied_topics(group.body);
     if (group.status != 404) co_return;
     const Reply configs = co_await ask_for_configs();
     if (configs.status == 200 && config_in(configs.body, dead_letter_topic_config).empty())
@@ -61,7 +62,7 @@ class WorkerGroup {
       std::string names;
       if (needs_names) {
         const Reply token = co_await ask("GET", "/v1/token", "");
-        const Json copies = edit_for_copies(Json::object(), token.body, only_topic());
+        const Json copies = edit_for_copies(Json::object(), token.body, topics_);
         names = " --config " + copies.begin().key() + "=" + copies.front().get<std::string>() + " --config " +
                 std::string(dead_letter_topic_config) + "=" + letters_name();
       }
@@ -106,6 +107,14 @@ class WorkerGroup {
   // Configs may exist before their group, and only a change without edits returns them then.
   asio::awaitable<Reply> ask_for_configs() { return ask("PUT", path_, R"({"configs":{}})"); }
 
+  // A queue that copies only its own topic would write letters without their jobs for the other topics of this worker.
+  asio::awaitable<void> add_copied_topics(Json group) {
+    if (config_in(group, dead_letter_source_config).empty()) co_return;
+    Json change;
+    change["configs"] = edit_for_copies(group.at("configs"), Json::object(), topics_);
+    if (!change["configs"].empty()) co_await ask("PUT", path_, change.dump());
+  }
+
   asio::awaitable<void> add_dead_letters(Json configs) {
     const std::string name = letters_name();
     if (std::ranges::contains(topics_, name)) co_return;
@@ -123,7 +132,7 @@ class WorkerGroup {
     if (topic.status != 200 || !takes_letters(topic)) co_return;
     const Reply token = co_await ask("GET", "/v1/token", "");
     Json change;
-    change["configs"] = edit_for_copies(configs.value("configs", Json::object()), token.body, only_topic());
+    change["configs"] = edit_for_copies(configs.value("configs", Json::object()), token.body, topics_);
     change["configs"][dead_letter_topic_config] = name;
     co_await ask("PUT", path_, change.dump());
   }
@@ -131,7 +140,6 @@ class WorkerGroup {
   std::string letters_name() const {
     return (is_log_name(group_ + ".dead") ? group_ : topics_.front()) + ".dead";
   }
-  std::string only_topic() const { return topics_.size() == 1 ? topics_.front() : ""; }
 
   const CallMember call_;
   const std::string group_;

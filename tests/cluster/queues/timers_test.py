@@ -12,6 +12,7 @@ from case import SharedClusterTest
 from harness.waiting import until
 from log_calls_test import call
 from small_kafka import Connection, with_gzip
+from small_kafka_admin import DESCRIBE_CONFIGS
 from small_kafka_transactions import TRANSACTIONAL, Transactor
 from timer_case import (HOUR_MS, Record, batch_of, jobs_in, json_of, now_ms, produce, run_ctl, timer, tombstone,
                         values_in, values_so_far, wait_for_pending)
@@ -114,6 +115,11 @@ class Timers(SharedClusterTest):
         self.assertIn("another kind of topic", self.ctl("topic", "taken", "--timers", status=1))
         self.ctl("topic", "early.timers", "--partitions", "1")
         self.assertIn("changed the topic early.timers", self.ctl("topic", "early", "--timers"))
+
+    def test_the_config_is_read_only_so_that_mirror_maker_leaves_it_out(self) -> None:
+        with Connection(self.leader.port) as kafka:
+            [topic] = kafka.ask(DESCRIBE_CONFIGS, 4, resources=[{"name": f"{self.name}.timers"}])["resources"]
+        self.assertEqual(["timers.enable"], [config["name"] for config in topic["settings"] if config["is_fixed"]])
 
     def test_the_topic_messages_can_have_timers(self) -> None:
         self.ctl("topic", "messages", "--timers")

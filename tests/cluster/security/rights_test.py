@@ -32,7 +32,7 @@ TABLE = pathlib.Path(__file__).resolve().parents[3] / "docs" / "permissions.md"
 # The node counts its time under these names, too, and nobody can ask for them.
 NO_CALLS = {"other", "start", "packets", "HTTP", "TLS handshake", "closed connection", "commands", "disk", "checkpoint",
             "checks", "watches", "freeing", "Kafka", "Kafka/groups", "cleaner", "compaction", "login",
-            "Kafka/dead letters"}
+            "Kafka/dead letters", "timers"}
 # DNS has no tokens. DnsSettings tests whom a node answers.
 NO_CALLS.add("DNS")
 

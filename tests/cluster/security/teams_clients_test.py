@@ -58,6 +58,21 @@ class TeamCommands(TeamTest):
             self.assertEqual(0, redriven.returncode, redriven.stderr)
             self.assertEqual(2, self.values(queue).count("order 17"))
 
+    def test_a_team_gets_letters_with_the_jobs_of_each_topic_of_its_worker(self) -> None:
+        self.secure()
+        self.node = self.cluster.add_node()
+        shop = self.access.token_file("shop", "view=shop.", "append=shop.", "group=shop.")
+        self.assertEqual(0, self.run_as(shop, "queue", "shop.jobs").returncode)
+        for topic in ("shop.jobs", "shop.urgent"):
+            self.assertEqual(0, self.run_as(shop, "append", "--topic", topic, f"job of {topic}").returncode)
+        # The first group exists and copies one topic, and `work` creates the second.
+        for group in ("shop.jobs", "shop.new"):
+            line = self.command(shop, "work", "shop.urgent", "shop.jobs", "--group", group, "--", "/bin/sh", "-c",
+                                "exit 65")
+            self.addCleanup(processes.kill, processes.start(line, env={}, stderr=subprocess.DEVNULL))
+            until(lambda group=group: self.values(f"{group}.dead").count("job of shop.") == 2,
+                  "both letters have their jobs")
+
     def test_a_team_pauses_only_its_queues_and_takes_only_its_topics(self) -> None:
         self.secure()
         self.node = self.cluster.add_node()

@@ -1,7 +1,6 @@
 #include "api/http/topics/timer_records.hpp"
 
 #include <chrono>
-#include <format>
 #include <span>
 #include <string_view>
 #include <utility>
@@ -10,6 +9,7 @@
 #include "api/http/query_names.hpp"
 #include "base/checksum.hpp"
 #include "base/expected.hpp"
+#include "base/hex.hpp"
 #include "base/percent.hpp"
 #include "base/random_name.hpp"
 #include "protocol/entry_fields.hpp"
@@ -61,12 +61,12 @@ std::string invent_timer_id(const Request& request, const AppendRequest& append)
   if (!append.key.empty()) {
     origin = (request.grant ? request.grant->name() : "") + '\0' + append.key;
   } else if (append.producer != no_producer) {
-    origin = std::format("{} {}", number(append.producer), append.sequence);
+    origin = std::to_string(number(append.producer)) + " " + std::to_string(append.sequence);
   } else {
     return random_name();
   }
   const WideChecksum sum = wide_checksum_of(std::as_bytes(std::span(origin)));
-  return std::format("{:016x}{:016x}", sum.high, sum.low);
+  return hex_of(sum.high, 16) + hex_of(sum.low, 16);
 }
 
 }  // namespace

@@ -4,6 +4,7 @@
 #include "api/kafka/admin/admin_group_configs.hpp"
 #include "api/kafka/admin/config_entries.hpp"
 #include "api/kafka/handlers.hpp"
+#include "protocol/timer_topics.hpp"
 #include "service/topic_service.hpp"
 
 namespace bellwether::kafka {
@@ -110,9 +111,10 @@ struct DescribeConfigsResource {
     DescribeConfigsResult described{{std::move(error), resource}};
     for (ConfigEntry& config : std::exchange(found, {})) {
       if (!include_documentation) config.documentation.reset();
+      // MirrorMaker copies no read-only config. Its copy of a timer would otherwise fire again (TM8).
+      const bool is_read_only = resource.resource_type == broker_resource || config.name == timers_config;
       if (configuration_keys.empty() || std::ranges::binary_search(configuration_keys, config.name))
-        described.configs.push_back(
-            {std::move(config), resource.resource_type == broker_resource, include_synonyms});
+        described.configs.push_back({std::move(config), is_read_only, include_synonyms});
     }
     return described;
   }
