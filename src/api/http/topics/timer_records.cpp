@@ -83,8 +83,9 @@ std::optional<Refusal> make_timers(const Request& request, std::uint64_t now_ms,
 
   const std::string due = std::to_string(*due_ms);
   const std::string first_id = id ? *id : invent_timer_id(request, append);
-  records::Message timer{.headers = {{records::due_header, due}},
-                         .time_ms = static_cast<std::int64_t>(now_ms)};
+  records::Message timer{.time_ms = static_cast<std::int64_t>(now_ms)};
+  timer.headers.reserve(3);
+  timer.headers.push_back({records::due_header, due});
   if (key) timer.headers.push_back({records::job_key_header, *key});
   if (delay && !append.key.empty()) timer.headers.push_back({records::delay_header, *delay});
   records::BatchBuilder batch(append.messages.size());
