@@ -49,7 +49,7 @@ struct TimerFields {
 
 // check_messages() fills this in as it walks a batch.
 struct TimerCheck {
-  // Without this input, only `has_due_header` is meaningful.
+  // The caller sets this field. If it is false, only `has_due_header` is meaningful.
   bool expects_timers = false;
 
   bool has_due_header = false;

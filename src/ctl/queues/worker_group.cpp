@@ -49,6 +49,7 @@ class WorkerGroup {
     Reply configs = co_await ask("GET", path_, "");
     if (configs.status == 200 && !configs.body.contains("configs")) configs = co_await ask_for_configs();
     if (configs.status != 200) co_return;
+    warn_of_pause_and_copies(configs.body);
     const std::string failed_records = config_in(configs.body, failed_records_config);
     const auto complain = [&](const std::string& reason, const std::string& remedy) {
       warn(printable("the group " + group_ + " drops " + (failed_records == "retry" ? "rejected" : "failed") +
@@ -85,6 +86,18 @@ class WorkerGroup {
     int status = 0;
     Json body = Json::object();
   };
+
+  void warn_of_pause_and_copies(const Json& group) const {
+    const std::string queue = "bellwetherctl queue " + settings::shell_word(group_);
+    if (ascii::equals_ignoring_case(config_in(group, delivery_paused_config), "true"))
+      warn(printable("the group " + group_ + " is paused, and delivers no jobs until: " + queue +
+                     " --resume"));
+    if (config_in(group, dead_letter_source_config).empty()) return;
+    if (edit_for_copies(group.at("configs"), Json::object(), topics_).empty()) return;
+    warn(printable("the dead letters of the group " + group_ +
+                   " lack the jobs of some of these topics; with a token that may view all topics, run: " +
+                   queue + " --config " + std::string(dead_letter_copy_config) + "=true"));
+  }
 
   static bool takes_letters(const Reply& topic) {
     return ascii::equals_ignoring_case(config_in(topic.body, dead_letter_allowance_config), "true");

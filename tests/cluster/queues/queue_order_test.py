@@ -1,8 +1,10 @@
 """Order by key, rate, pause and priority as their users see them (docs/internals/job-order.md)."""
 import select
+import subprocess
 import time
 
 from case import OLD_PROGRAMS, SharedClusterTest, with_older_release
+from harness import processes
 from harness.waiting import until
 from http_worker import HttpWorker, TakenJob
 from kafka_queue_failures_test import SHARE_LEVEL, STEADY, LevelTest
@@ -131,6 +133,16 @@ class PacedQueues(OrderTest, SharedClusterTest):
         self.ctl("queue", self.name, "--resume")
         self.assertEqual((200, ["waiting"]), (worker.receive(waiting), messages_in(worker.last)))
         self.assertNotIn(f"{self.name} is paused", self.ctl("queues"))
+
+    def test_work_says_that_its_queue_is_paused(self) -> None:
+        self.ctl("queue", self.name)
+        self.ctl("queue", self.name, "--pause")
+        line = [self.cluster.program("bellwetherctl"), "work", self.name, "--clusterip", self.leader.address,
+                "--", "/bin/true"]
+        worker = processes.start(line, stderr=subprocess.PIPE, text=True)
+        self.addCleanup(processes.kill, worker)
+        self.assertTrue(select.select([worker.stderr], [], [], 60)[0])
+        self.assertIn(f"the group {self.name} is paused", worker.stderr.readline())
 
     def test_pause_creates_no_queue(self) -> None:
         self.assertIn("there is no queue", self.refusal(1, "queue", self.name, "--pause"))

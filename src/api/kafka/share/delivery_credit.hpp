@@ -30,7 +30,7 @@ class DeliveryCredit {
     grown_at_ = now;
   }
 
-  // What a higher rate has saved up must not be spent under a lower one.
+  // The credit that a higher rate has saved up must not be spent under a lower one.
   void set_rate(std::uint64_t per_hour, std::uint64_t now) {
     if (per_hour == per_hour_) return;
     grow(now);
