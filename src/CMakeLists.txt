@@ -7,6 +7,6 @@ set_target_properties(version PROPERTIES UNITY_BUILD OFF)
 
 # In the order of the layers: each folder may depend on those before it only.
 foreach(folder base access metrics protocol records state compaction timers election replication storage backup transport settings tracing client
-               bucket json_input schema library producer service login node api ctl agent server)
+               bucket json_input redrive schema library producer service login node api ctl agent server)
   add_subdirectory(${folder})
 endforeach()

@@ -25,7 +25,7 @@ add_executable(bellwetherctl
   jobs/process_tree.cpp jobs/signals.cpp
   keys/delete_command.cpp keys/import_command.cpp keys/key_lines.cpp keys/put_command.cpp keys/revision_skip.cpp
   keys/store_commands.cpp keys/watch_key_command.cpp
-  queues/job_guard.cpp queues/redrive_claim.cpp queues/worker_group.cpp
+  queues/job_guard.cpp queues/worker_group.cpp
   queues/job_process.cpp queues/letter_copies.cpp queues/queue_command.cpp queues/queue_options.cpp queues/redrive_command.cpp queues/work_command.cpp
   schemas/connections.cpp schemas/copy_command.cpp
   services/hosts_command.cpp services/register_command.cpp services/service_options.cpp services/services_command.cpp
@@ -34,7 +34,7 @@ add_executable(bellwetherctl
   topics/message_line.cpp topics/message_printer.cpp topics/tail_command.cpp topics/topic_commands.cpp topics/topic_export.cpp topics/topic_file.cpp
   topics/topic_import.cpp topics/topic_options.cpp topics/topic_restore.cpp topics/topic_schema_restore.cpp
   topics/topic_writer.cpp topics/transactions_command.cpp)
-target_link_libraries(bellwetherctl PRIVATE ctl_decisions ctl_login ctl_schemas bucket backup client json_input records settings storage version nlohmann_json::nlohmann_json)
+target_link_libraries(bellwetherctl PRIVATE ctl_decisions ctl_login ctl_schemas bucket backup client json_input records redrive settings storage version nlohmann_json::nlohmann_json)
 bellwether_runs_once(ctl_decisions)
 bellwether_runs_once(ctl_login)
 bellwether_runs_once(ctl_schemas)

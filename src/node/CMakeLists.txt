@@ -11,7 +11,7 @@ bellwether_layer(node
   SOURCES
     access_files.cpp departure.cpp dev_mode.cpp descriptors.cpp dispatcher.cpp member_topics.cpp member_service.cpp node.cpp program.cpp relay.cpp
     append_check.cpp bucket_backup.cpp bucket_member.cpp compaction_runner.cpp member_states.cpp service_manager.cpp
-    copy_disposal.cpp file_watch.cpp job_relay.cpp setup_watch.cpp start_files.cpp stop_deadline.cpp syslog_drain.cpp timer_runner.cpp
+    copy_disposal.cpp file_watch.cpp job_relay.cpp leader_queries.cpp setup_watch.cpp start_files.cpp stop_deadline.cpp syslog_drain.cpp timer_runner.cpp
     options/host_names.cpp
     report/catch_up.cpp report/clock_watch.cpp report/security_watch.cpp report/election_history.cpp report/log.cpp
     report/topic_metrics.cpp report/member_metrics.cpp report/retention_watch.cpp report/disk_watch.cpp report/limit_watch.cpp

@@ -21,6 +21,7 @@
 #include "api/registry/front_end.hpp"
 #include "api/registry/usage_meter.hpp"
 #include "api/syslog/server.hpp"
+#include "node/leader_queries.hpp"
 
 namespace bellwether::server {
 namespace {
@@ -99,7 +100,8 @@ node::Program::Languages make_languages(const node::Options& options, service::S
                                              options.initial_rebalance_delay,
                                              options.consumer_session_timeout};
   const auto syslog = std::make_shared<syslog::Server>(service, executor, syslog_settings(options));
-  return {.http = std::make_shared<http::Server>(service, limits, std::move(front_ends), options.keyring),
+  return {.http = std::make_shared<http::Server>(service, limits, std::move(front_ends), options.keyring,
+                                                 node::make_leader_queries(service, executor)),
           .http2 = std::make_shared<grpc::Server>(std::move(etcd), limits, std::move(count_call)),
           .syslog = syslog,
           .kafka = std::make_shared<kafka::Server>(service, executor, kafka_options),

@@ -24,6 +24,7 @@ MAY_INCLUDE = {
     "transport": {"base", "access", "protocol", "codec"},
     "settings": {"base", "access", "protocol", "codec", "transport"},
     "json_input": {"base", "protocol", "records", "settings"},
+    "redrive": {"base", "protocol", "records", "transport"},
     "schema": {"base"},
     "registry_state": {"base", "protocol", "state", "schema"},
     "tracing": {"base", "transport", "settings"},
@@ -33,7 +34,7 @@ MAY_INCLUDE = {
     "library": {"base", "access", "protocol", "codec", "transport", "settings", "client", "bellwether"},
     "producer": {"base", "protocol", "settings", "client"},
     "ctl": {"base", "access", "protocol", "codec", "records", "state", "replication", "storage", "backup", "transport", "settings",
-            "client", "json_input", "bucket", "registry_state"},
+            "client", "json_input", "bucket", "registry_state", "redrive"},
     "service": {"base", "access", "protocol", "state", "transport", "settings"},
     "login": {"base", "access", "codec", "storage", "transport", "settings", "service"},
     "node": {"base", "access", "metrics", "protocol", "codec", "election", "state", "replication", "storage", "transport", "settings",
@@ -45,7 +46,7 @@ MAY_INCLUDE["tools"] = set(MAY_INCLUDE) - {"producer", "ctl", "service", "login"
 FRONT_ENDS = {
     "api/dashboard": set(),
     "api/http": {"base", "access", "protocol", "codec", "records", "state", "transport", "settings", "tracing", "service",
-                 "json_input", "api/dashboard"},
+                 "json_input", "redrive", "api/dashboard"},
     "api/catalog": {"base", "protocol", "state", "transport", "service", "api/grpc"},
     "api/consul": {"base", "access", "protocol", "state", "transport", "settings", "service", "api/http", "api/catalog"},
     "api/dns": {"base", "protocol", "state", "transport", "settings", "service", "api/http", "api/catalog",
@@ -100,7 +101,7 @@ BANNED_IN_CORE = re.compile(
 ASIO_LAYERS = {"transport", "tracing", "bucket", "client", "library", "producer", "ctl", "login", "node", "agent", "tools",
                *FRONT_ENDS} - {"api/dashboard"}
 JSON_LAYERS = {"codec", "storage", "backup", "node", "client", "library", "ctl", "api/http", "api/consul", "tools",
-               "json_input", "bucket", "login", "agent", "schema", "api/registry"}
+               "json_input", "bucket", "login", "agent", "schema", "api/registry", "redrive"}
 NEVER_IN_HEADER = re.compile(r"nlohmann/json\.hpp$")
 # The codec's own headers may hold the heavy one, since no other layer may include them.
 CODEC_PRIVATE = "protocol/json*"

@@ -7,6 +7,7 @@
 #include "api/consul/key_line.hpp"
 #include "base/base64.hpp"
 #include "protocol/lock_barrier.hpp"
+#include "transport/url.hpp"
 
 namespace bellwether::consul {
 namespace {
@@ -21,7 +22,7 @@ bool fill_with_names(const KvQuery& query, const state::KeyTree& keys, KeyRange&
       const auto at = query.separator.empty() ? key.npos : key.find(query.separator, query.key.size());
       const bool is_group = at != key.npos;
       const std::string_view name = is_group ? key.substr(0, at + query.separator.size()) : key;
-      piece.add(json_string(name));
+      piece.add(query.encoded ? json_string(transport::percent_encoded(name)) : json_string(name));
       if (!piece.is_full() && !is_group) return true;
       next = (is_group ? keys_with_prefix(name) : one_key(name)).end;
       return false;

@@ -1,7 +1,10 @@
 #include "api/consul/overview.hpp"
 
 #include <algorithm>
+#include <array>
+#include <charconv>
 #include <cstddef>
+#include <map>
 #include <string>
 #include <utility>
 #include <vector>
@@ -15,6 +18,7 @@
 #include "api/http/query_names.hpp"
 #include "protocol/key_range.hpp"
 #include "service/store_service.hpp"
+#include "transport/url.hpp"
 
 namespace bellwether::consul {
 namespace {
@@ -25,6 +29,18 @@ constexpr std::string_view locks_path = "/v1/locks";
 constexpr std::string_view leases_path = "/v1/leases";
 constexpr std::size_t usual_limit = 1'000;
 constexpr std::size_t shown_bytes_max = 200;
+
+struct ListTerms {
+  std::size_t limit = 0;
+  service::GrantPtr grant;
+  bool has_etcd_locks = false;
+  // JSON cannot hold a key that is not UTF-8, unless it is percent-encoded.
+  bool encodes_keys = false;
+
+  std::string shown(std::string_view key) const {
+    return encodes_keys ? transport::percent_encoded(key) : std::string(key);
+  }
+};
 
 Answer counted(std::string_view name, std::size_t count, Fill fill) {
   return long_answer("{\"count\":" + std::to_string(count) + ",\"" + std::string(name) + "\":[",
@@ -68,14 +84,14 @@ Answer services(const state::Store& store, const Nodes& nodes, std::size_t limit
 }
 
 // Critical hosts come first, so that a limit does not hide them.
-Answer hosts(const state::Store& store, std::size_t limit, const service::GrantPtr& /*grant*/) {
+Answer hosts(const state::Store& store, const ListTerms& terms) {
   std::vector<catalog::Host> all;
   catalog::visit_hosts(store, [&](const catalog::Host& host) { all.push_back(host); });
   std::ranges::sort(all, {}, [](const catalog::Host& host) {
     return std::pair<bool, std::string_view>(host.is_alive(), host.name);
   });
   const std::size_t count = all.size();
-  all.resize(std::min(count, limit));
+  all.resize(std::min(count, terms.limit));
   std::size_t kept_bytes = 0;
   for (const catalog::Host& host : all) kept_bytes += sizeof host + host.name.size() + host.address.size();
   auto fill = [store, all = std::move(all), told = std::size_t{0}](Piece& piece) mutable {
@@ -96,26 +112,62 @@ Answer hosts(const state::Store& store, std::size_t limit, const service::GrantP
   return answer;
 }
 
-std::string lock_at_a_glance(const state::Store& store, const std::string& key) {
-  const KeyRecord* record = store.keys().present(key);
+struct ListedLock {
+  const KeyRecord* holder = nullptr;
+  // Only the contenders for a lock of etcd's have keys.
+  std::size_t waiting = 0;
+};
+
+std::string lock_at_a_glance(const state::Store& store, const ListedLock& lock, const ListTerms& terms) {
+  const KeyRecord& record = *lock.holder;
   JsonWriter writer;
-  writer.open_object().text("key", key).text("value", record->value.substr(0, shown_bytes_max));
-  writer.word("session", to_string(record->holder)).text("name", store.sessions().find(record->holder)->name);
+  writer.open_object()
+      .text("key", terms.shown(record.key))
+      .text("value", record.value.substr(0, shown_bytes_max));
+  if (record.holder != no_session) {
+    writer.word("session", to_string(record.holder)).text("name", store.sessions().find(record.holder)->name);
+  } else {
+    writer.word("lease", std::to_string(session_of(record.lease).low)).number("waiting", lock.waiting);
+  }
   return text_of(writer.close_object());
 }
 
-Answer locks(const state::Store& store, std::size_t limit, const service::GrantPtr& grant) {
-  std::size_t count = 0;
-  std::vector<const std::string*> keys;
-  store.sessions().visit_all_held([&](const SessionId&, const std::string& key) {
-    const bool may_see = !is_own_key(key) && service::may_see_key(grant, key) &&
-                         !(key.ends_with('/') && is_lock_barrier(*store.keys().present(key)));
-    if (may_see && count++ < limit) keys.push_back(&key);
+// Each contender for etcd's lock NAME attaches the key NAME/LEASE to its lease, and the oldest key holds the lock.
+std::map<std::string_view, ListedLock> etcd_locks(const state::Store& store, const service::GrantPtr& grant) {
+  std::map<std::string_view, ListedLock> by_name;
+  store.sessions().visit_leases([&](const Session& lease) {
+    std::array<char, 1 + (2 * sizeof lease.id.low)> text{'/'};
+    const std::string_view suffix(text.data(),
+                                  std::to_chars(&text[1], text.data() + text.size(), lease.id.low, 16).ptr);
+    store.sessions().visit_held(lease.id, [&](const std::string& key) {
+      if (!key.ends_with(suffix) || is_own_key(key) || !service::may_see_key(grant, key)) return;
+      const KeyRecord* record = store.keys().present(key);
+      ListedLock& lock = by_name[std::string_view(key).substr(0, key.size() - suffix.size())];
+      if (lock.holder != nullptr) ++lock.waiting;
+      if (lock.holder == nullptr || record->created < lock.holder->created) lock.holder = record;
+    });
   });
-  const std::size_t kept_bytes = keys.size() * sizeof(void*);
-  auto fill = [store, keys = std::move(keys), told = std::size_t{0}](Piece& piece) mutable {
-    while (told < keys.size() && !piece.is_full()) piece.add(lock_at_a_glance(store, *keys[told++]));
-    return told < keys.size();
+  return by_name;
+}
+
+Answer locks(const state::Store& store, const ListTerms& terms) {
+  std::size_t count = 0;
+  std::vector<ListedLock> listed;
+  store.sessions().visit_all_held([&](const SessionId&, const std::string& key) {
+    const bool may_see = !is_own_key(key) && service::may_see_key(terms.grant, key) &&
+                         !(key.ends_with('/') && is_lock_barrier(*store.keys().present(key)));
+    if (may_see && count++ < terms.limit) listed.push_back({store.keys().present(key)});
+  });
+  if (terms.has_etcd_locks) {
+    for (const auto& [name, lock] : etcd_locks(store, terms.grant)) {
+      if (count++ < terms.limit) listed.push_back(lock);
+    }
+  }
+  const std::size_t kept_bytes = listed.size() * sizeof(ListedLock);
+  auto fill = [store, terms, listed = std::move(listed), told = std::size_t{0}](Piece& piece) mutable {
+    while (told < listed.size() && !piece.is_full())
+      piece.add(lock_at_a_glance(store, listed[told++], terms));
+    return told < listed.size();
   };
   Answer answer = counted("locks", count, std::move(fill));
   answer.kept_bytes = kept_bytes;
@@ -134,15 +186,16 @@ std::vector<std::string_view> shown_keys_of(const state::Store& store, const Ses
   return keys;
 }
 
-Answer leases(const state::Store& store, std::size_t limit, const service::GrantPtr& grant) {
+Answer leases(const state::Store& store, const ListTerms& terms) {
   std::size_t count = 0;
   std::vector<const Session*> shown;
   store.sessions().visit_leases([&](const Session& lease) {
-    const bool may_see = service::may_see_key(grant, "") || !shown_keys_of(store, lease, grant).empty();
-    if (may_see && count++ < limit) shown.push_back(&lease);
+    const bool may_see =
+        service::may_see_key(terms.grant, "") || !shown_keys_of(store, lease, terms.grant).empty();
+    if (may_see && count++ < terms.limit) shown.push_back(&lease);
   });
   const std::size_t kept_bytes = shown.size() * sizeof(void*);
-  auto fill = [store, grant, shown = std::move(shown), told = std::size_t{0}](Piece& piece) mutable {
+  auto fill = [store, terms, shown = std::move(shown), told = std::size_t{0}](Piece& piece) mutable {
     for (; told < shown.size() && !piece.is_full(); ++told) {
       JsonWriter writer;
       // The id is a string, because JavaScript would round a number of 63 bits.
@@ -150,7 +203,8 @@ Answer leases(const state::Store& store, std::size_t limit, const service::Grant
           .word("id", std::to_string(shown[told]->id.low))
           .number("ttl_ms", shown[told]->ttl_ms)
           .open_list("keys");
-      for (const std::string_view key : shown_keys_of(store, *shown[told], grant)) writer.item(key);
+      for (const std::string_view key : shown_keys_of(store, *shown[told], terms.grant))
+        writer.item(terms.shown(key));
       piece.add(text_of(writer.close_list().close_object()));
     }
     return told < shown.size();
@@ -181,11 +235,13 @@ void answer_overview(service::Service& service, const http::Target& target, cons
     return catalog::size_of(store, is_of_services ? catalog::range_of_all() : keys_with_prefix("")) +
            Cost{.records = store.sessions().size()};
   };
-  auto look = [is_of_services, list = is_of_hosts ? hosts : other_list, limit = *most, nodes = Nodes(service),
-               grant](const state::Store& store) {
-    Answer answer = is_of_services
-                        ? services(store, nodes.with_external(store), limit, service::may_see_outputs(grant))
-                        : list(store, limit, grant);
+  const ListTerms terms{*most, grant, http::has_flag(target.query, "etcd"),
+                        http::has_flag(target.query, "encoded")};
+  auto look = [is_of_services, list = is_of_hosts ? hosts : other_list, terms,
+               nodes = Nodes(service)](const state::Store& store) {
+    Answer answer = is_of_services ? services(store, nodes.with_external(store), terms.limit,
+                                              service::may_see_outputs(terms.grant))
+                                   : list(store, terms);
     if (answer.rest) answer.source = store;
     return answer;
   };

@@ -19,7 +19,8 @@ namespace {
 constexpr std::string_view cache_breaker = "_";
 // These parameters are flags in every call that takes them.
 constexpr std::string_view flag_parameters =
-    "brief,defaults,follow,idle,jobs,lines,local,stale,uncommitted,unstarted";
+    "brief,defaults,dry_run,encoded,etcd,follow,force,idle,jobs,leader,lines,local,stale,uncommitted,"
+    "unstarted";
 constexpr std::size_t shown_name_bytes_max = 64;
 
 bool is_listed(std::string_view name, std::string_view list) {

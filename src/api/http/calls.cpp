@@ -26,6 +26,7 @@
 #include "api/http/topics/group_routes.hpp"
 #include "api/http/topics/job_routes.hpp"
 #include "api/http/topics/library_commit.hpp"
+#include "api/http/topics/redrive_route.hpp"
 #include "api/http/topics/timer_routes.hpp"
 #include "api/http/topics/topic_routes.hpp"
 #include "api/http/transaction_calls.hpp"
@@ -214,8 +215,13 @@ const std::vector<Route> all = {
     Route{"/v1/topics/{topic}/timers", Method::post, Right::append, set_timers,
           messages_body("delay,at,id,key,lines")},
     Route{"/v1/topics/{topic}/timers", Method::remove, Right::append, cancel_timer, {"id"}},
-    Route{"/v1/groups", Method::get, Right::token, list_readers, {"local"}, judges_grant},
-    Route{"/v1/groups/{group}", Method::get, Right::token, show_reader, {"local,jobs,idle"}, judges_grant},
+    Route{"/v1/groups", Method::get, Right::token, list_readers, {"local,leader,permissions"}, judges_grant},
+    Route{"/v1/groups/{group}",
+          Method::get,
+          Right::token,
+          show_reader,
+          {"local,jobs,idle,leader,permissions"},
+          judges_grant},
     Route{"/v1/groups/{group}", Method::put, Right::token, configure_group, json_body(group_fields),
           judges_grant},
     Route{"/v1/groups/{group}",
@@ -238,6 +244,12 @@ const std::vector<Route> all = {
     worker_route("/v1/groups/{group}/{topic}/reject", "receipt,reason"),
     worker_route("/v1/groups/{group}/{topic}/renew", "receipt"),
     worker_route("/v1/groups/{group}/{topic}/claim", "holder,for"),
+    Route{"/v1/redrives/{group}",
+          Method::post,
+          Right::token,
+          redrive_group,
+          {"limit,dry_run,force"},
+          judges_grant},
     Route{library_commit_path, Method::put, Right::token, commit_for_library,
           json_body(library_commit_fields), judges_grant},
 };
@@ -255,8 +267,8 @@ constexpr std::array hosted = {
     HostedCall{"/v1/decode", Method::post, {"local", "values", Body::required}},
     HostedCall{"/v1/services", Method::get, overview_input},
     HostedCall{"/v1/hosts", Method::get, overview_input},
-    HostedCall{"/v1/locks", Method::get, overview_input},
-    HostedCall{"/v1/leases", Method::get, overview_input},
+    HostedCall{"/v1/locks", Method::get, {"limit,etcd,encoded,stale,token,dc,pretty"}},
+    HostedCall{"/v1/leases", Method::get, {"limit,encoded,stale,token,dc,pretty"}},
     HostedCall{"/v1/hosts/{name}",
                Method::put,
                {.parameters = "address,former,token,dc,pretty", .body = Body::optional}},

@@ -10,6 +10,7 @@
 
 #include "access/keyring.hpp"
 #include "api/http/request.hpp"
+#include "service/leader_queries.hpp"
 #include "service/service.hpp"
 
 namespace bellwether::http {
@@ -23,6 +24,8 @@ class Exchange {
   virtual ~Exchange() = default;
 
   virtual service::Service& service() = 0;
+  // Returns null if this server cannot ask the leader.
+  virtual service::LeaderQueries* leader_queries() = 0;
   // Returns what the request's token allows, or null if the request may do everything.
   virtual const std::shared_ptr<const access::Grant>& grant() const = 0;
   // Returns null at a node without a secret.

@@ -8,6 +8,7 @@
 #include "access/keyring.hpp"
 #include "api/http/exposure_log.hpp"
 #include "api/http/front_end.hpp"
+#include "service/leader_queries.hpp"
 #include "service/service.hpp"
 #include "transport/limits.hpp"
 #include "transport/session.hpp"
@@ -16,11 +17,16 @@ namespace bellwether::http {
 
 class Server : public transport::SessionMaker {
  public:
-  // `front_end` may be null. So is `keyring` on a node that is open to everybody.
+  // `front_end` and `leader_queries` may be null. So is `keyring` on a node that is open to everybody.
   explicit Server(service::Service& service, const transport::ConnectionLimits& limits = {},
                   std::shared_ptr<FrontEnd> front_end = nullptr,
-                  std::shared_ptr<const access::Keyring> keyring = nullptr)
-      : service_(service), limits_(limits), front_end_(std::move(front_end)), keyring_(std::move(keyring)) {}
+                  std::shared_ptr<const access::Keyring> keyring = nullptr,
+                  std::shared_ptr<service::LeaderQueries> leader_queries = nullptr)
+      : service_(service),
+        limits_(limits),
+        front_end_(std::move(front_end)),
+        keyring_(std::move(keyring)),
+        leader_queries_(std::move(leader_queries)) {}
 
   std::shared_ptr<transport::Session> make(transport::Stream stream, transport::Standing standing,
                                            std::shared_ptr<transport::MemoryBudget> memory) override;
@@ -30,6 +36,7 @@ class Server : public transport::SessionMaker {
   transport::ConnectionLimits limits_;
   std::shared_ptr<FrontEnd> front_end_;
   std::shared_ptr<const access::Keyring> keyring_;
+  std::shared_ptr<service::LeaderQueries> leader_queries_;
   std::shared_ptr<ExposureLog> exposures_ = std::make_shared<ExposureLog>();
 };
 

@@ -14,6 +14,7 @@
 #include <optional>
 #include <string>
 #include <system_error>
+#include <utility>
 #include <variant>
 
 #include "api/http/calls.hpp"
@@ -41,12 +42,16 @@ class Session : public transport::Session, private Exchange, public std::enable_
   Session(transport::Stream stream, service::Service& service, const transport::ConnectionLimits& limits,
           std::shared_ptr<transport::MemoryBudget> memory, std::shared_ptr<FrontEnd> front_end,
           Permission permission, std::shared_ptr<ExposureLog> exposures);
+  void set_leader_queries(std::shared_ptr<service::LeaderQueries> queries) {
+    leader_queries_ = std::move(queries);
+  }
   void start() override;
   void close() override;
   void dismiss() override;
 
  private:
   service::Service& service() override { return service_; }
+  service::LeaderQueries* leader_queries() override { return leader_queries_.get(); }
   const std::shared_ptr<const access::Grant>& grant() const override { return permission_.grant(); }
   const std::shared_ptr<const access::Keyring>& keyring() const override { return permission_.keyring(); }
   asio::awaitable<Packet> ask(Question question) override;
@@ -98,6 +103,7 @@ class Session : public transport::Session, private Exchange, public std::enable_
   transport::Stream socket_;
   service::Service& service_;
   const std::shared_ptr<FrontEnd> front_end_;  // or null
+  std::shared_ptr<service::LeaderQueries> leader_queries_;
   Permission permission_;
   std::string client_;  // once it was asked for
   std::string destination_;

@@ -15,6 +15,7 @@
 #include "ctl/progress_line.hpp"
 #include "ctl/terminal.hpp"
 #include "ctl/topics/topic_file.hpp"
+#include "records/placeholder.hpp"
 
 namespace bellwether::ctl {
 namespace {
@@ -83,7 +84,7 @@ class TopicExport {
       ++taken;
       ++exported_;
       add_exported_line(text_, lines_, stamp, message, run->is_detailed);
-      if (outcome_ && run->is_detailed && is_placeholder(message)) {
+      if (outcome_ && run->is_detailed && records::is_placeholder(message)) {
         outcome_ =
             failure(std::errc::message_size,
                     "offset " + std::to_string(stamp.offset) + " of partition " + std::to_string(stamp.part) +

@@ -91,12 +91,6 @@ void note_marks(std::string_view line, bool has_settings, TopicFile& file) {
 
 }  // namespace
 
-bool is_placeholder(const TopicMessage& message) {
-  return !message.own_time_ms && !message.key && message.value.value_or("").starts_with("This message ") &&
-         (message.value->ends_with("a client of Kafka can read it.") ||
-          message.value->starts_with("This message is in a batch that"));
-}
-
 std::string settings_line(const std::string& topic) {
   InputJson found = InputJson::parse(topic);
   InputJson line = {{"topic", found.at("name")}, {"partitions", found.at("partitions")}};

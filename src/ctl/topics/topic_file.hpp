@@ -21,9 +21,6 @@ namespace bellwether::ctl {
 constexpr std::string_view export_start_mark = " ";
 constexpr std::string_view export_end_mark = "  ";
 
-// A member sends an explanation in the place of a message that it cannot deliver.
-bool is_placeholder(const TopicMessage& message);
-
 // `topic` is a response to GET /v1/topics/NAME.
 std::string settings_line(const std::string& topic);
 // A message that is not `in_batch` has no timestamp of its own, and consumers see the time of its append.

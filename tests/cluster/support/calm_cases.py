@@ -343,7 +343,8 @@ def deletion_beside_waiting_queries(store: FullStore) -> None:
 
 @case("GET /v1/session/list", "GET /v1/session/node/", "GET /v1/locks", "GET /v1/leases")
 def lists_of_sessions(store: FullStore) -> None:
-    for path in ("/v1/session/list?pretty", f"/v1/session/node/node-{store.leader.id}", "/v1/locks", "/v1/leases"):
+    for path in ("/v1/session/list?pretty", f"/v1/session/node/node-{store.leader.id}", "/v1/locks", "/v1/leases",
+                 "/v1/locks?etcd&encoded"):
         store.call("GET", path, headers=GZIP)
 
 

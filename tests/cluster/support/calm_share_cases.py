@@ -169,6 +169,21 @@ def largest_calls_of_http_workers(store: FullStore) -> None:
         call("claim?holder=1&for=0")
 
 
+@case("POST /v1/redrives/*")
+def largest_redrive(store: FullStore) -> None:
+    """A follower redrives as many letters as one call may, and then relays the listing of groups."""
+    with queue(store, 1, {DEAD_LETTERS: "failed-jobs"}) as kafka:
+        store.call("PUT", "/v1/groups/workers/jobs", {"type": "share", "offset": "earliest"})
+        origin = {"group": "workers", "topic": "jobs", "partition": "0", "offset": "0"}
+        headers = [{"name": f"__dlq.errors.{field}", "value": value} for field, value in origin.items()]
+        letter = json.dumps({"message": "j" * 1000, "headers": headers}).encode() + b"\n"
+        for _ in range(10):
+            store.call("POST", "/v1/topics/failed-jobs/records", letter * 1000)
+        assert json.loads(store.call("POST", "/v1/redrives/workers", at=store.follower))["redriven"] == 10_000
+        store.call("GET", "/v1/groups?leader", at=store.follower)
+        delete_groups(kafka, ["workers.redrive"])
+
+
 @case("Kafka/IncrementalAlterConfigs", "Kafka/DescribeConfigs", "Kafka/AlterConfigs", "Kafka/ListConfigResources")
 def configs_of_many_share_groups(store: FullStore) -> None:
     groups = [{"type": GROUP, "name": f"configured-{number}"} for number in range(GROUPS)]

@@ -100,6 +100,18 @@ class Cases:
             target += "?receipt=" + json.loads(self.call(Http("POST", f"{QUEUE}/take?wait=30s")))["receipt"]
         return [Http(way, target) for way in ("POST", "PUT")]
 
+    def redrive(self, method: str) -> Http:
+        """Each try finds one new letter to redrive."""
+        name = f"app-queue-{next(unique)}"
+        for topic in (name, f"{name}.dead"):
+            self.call(Http("PUT", f"/v1/topics/{topic}"))
+        self.call(Http("PUT", f"/v1/groups/{name}/{name}", {"type": "share", "offset": "earliest"}))
+        self.call(Http("PUT", f"/v1/groups/{name}", {"configs": {"errors.deadletterqueue.topic.name": f"{name}.dead"}}))
+        origin = {"group": name, "topic": name, "partition": "0", "offset": "0"}
+        headers = [{"name": f"__dlq.errors.{field}", "value": value} for field, value in origin.items()]
+        letter = Http("POST", f"/v1/topics/{name}.dead/records", {"message": "job", "headers": headers})
+        return Http(method, f"/v1/redrives/{name}", before=(letter,), is_hidden=True)
+
     def packet(self, name: str) -> dict[str, Any]:
         node = {"nodeId": 0, "nodeIpAddr": "127.0.0.1", "port": "1"}
         member = {"address": "127.0.0.1:1", "priority": 0}
@@ -134,6 +146,8 @@ class Cases:
         method, path = name.split()[:2]
         if path.startswith("/v1/groups/*/*/"):
             return self.call_of_worker(path.rpartition("/")[2])
+        if path == "/v1/redrives/*":
+            return [self.redrive(way) for way in ("POST", "PUT")]
 
         def ending(end: str, body: Any = None) -> list[Http]:
             front, mark, query = path.partition("?")

@@ -8,6 +8,7 @@
 
 #include "api/http/topics/group_bodies.hpp"
 #include "api/http/topics/groups_json.hpp"
+#include "api/http/topics/leader_view.hpp"
 #include "api/http/topics/topic_call.hpp"
 #include "base/printable.hpp"
 #include "protocol/group_configs.hpp"
@@ -124,6 +125,10 @@ void show_group(const TopicCall::Ptr& call, const std::string& name) {
     if (group == nullptr) return call->refuse(absent_group(name, configs));
     if (const auto source = call->service().group_members(); source && call->asks_for("jobs"))
       text.list_jobs(may_see_details(*call, group) ? source->unfinished_jobs(name) : std::nullopt);
+    if (call->asks_for("jobs")) text.add_timers(*call->service().logs());
+    if (service::refuse(call->grant(), service::OfGroup{name}) ||
+        !covers_offsets(*call, access::Right::view, group))
+      text.mark_read_only();
     const Cost cost{.records = group->members() + text.partitions() + groups.size() + groups.offset_count(),
                     .bytes = group->bytes()};
     auto write = [group = *group, configs, text = std::move(text), members = visible_members(*call, group)] {
@@ -553,11 +558,11 @@ void begin_to_remove_offsets(const TopicCall::Ptr& call) {
 }  // namespace
 
 asio::awaitable<Response> list_readers(Request request, Manner& /*manner*/, Exchange& exchange) {
-  return TopicCall::serve(std::move(request), exchange, begin_to_list_groups);
+  return serve_with_leader_view(std::move(request), exchange, begin_to_list_groups);
 }
 
 asio::awaitable<Response> show_reader(Request request, Manner& /*manner*/, Exchange& exchange) {
-  return TopicCall::serve(std::move(request), exchange, begin_to_show_group);
+  return serve_with_leader_view(std::move(request), exchange, begin_to_show_group);
 }
 
 asio::awaitable<Response> configure_group(Request request, Manner& /*manner*/, Exchange& exchange) {

@@ -8,6 +8,7 @@
 #include "protocol/group_configs.hpp"
 #include "protocol/json_writer.hpp"
 #include "protocol/plain_json.hpp"
+#include "protocol/timer_topics.hpp"
 #include "protocol/topic_configs.hpp"
 #include "protocol/topic_name.hpp"
 
@@ -49,7 +50,9 @@ class GroupsJson::Writer {
     if (members != nullptr) add_members(*members);
     if (!configs.empty()) write_group_configs(out, configs);
     if (is_paused(group)) out.flag("paused", true);
+    if (text_.is_read_only_) out.flag("read_only", true);
     const JobsByTopic jobs = add_total_jobs(group);
+    if (group.is_share() && !text_.timers_.empty()) add_timers(lag_by_topic);
     out.number("lag", total_lag).open_list("topics");
     const auto lost_by_topic = lags_.lost_by(group);
     for (const auto& [topic, lag] : lag_by_topic) {
@@ -111,6 +114,23 @@ class GroupsJson::Writer {
     const auto workers = found == text_.http_workers_->end() ? service::HttpWorkers() : found->second;
     out.open_object("http_workers").number("waiting_takes", workers.waiting_takes);
     out.number("held_locks", workers.held_locks).close_object();
+  }
+
+  void add_timers(const std::map<std::size_t, std::uint64_t>& lag_by_topic) {
+    std::optional<service::TimerStatus> total;
+    for (const auto& [topic, lag] : lag_by_topic) {
+      const auto found = text_.timers_.find(text_.view_.topics()[topic].name);
+      if (found == text_.timers_.end()) continue;
+      if (!found->second) return void(out.raw("timers", "null"));
+      if (!total) total.emplace();
+      total->pending += found->second->pending;
+      total->overdue_ms = std::max(total->overdue_ms, found->second->overdue_ms);
+    }
+    if (total)
+      out.open_object("timers")
+          .number("pending", total->pending)
+          .number("overdue_ms", total->overdue_ms)
+          .close_object();
   }
 
   void add_unfinished() {
@@ -227,6 +247,18 @@ GroupsJson::GroupsJson(const state::Topics& topics, const service::TopicService&
              .queue_ages = std::move(queue_ages)}),
       sees_all_(service::may_use_log(grant, {})),
       locks_(std::move(locks)) {}
+
+void GroupsJson::add_timers(const service::TopicService& topic_service) {
+  const std::vector<service::TimerStatus> known = topic_service.timers();
+  for (const state::TopicsView::Topic& shown : view_.topics()) {
+    if (!shown.may_be_named || !shown.name.ends_with(timers_suffix)) continue;
+    const state::Topic* topic = topic_service.logs().find(shown.name);
+    if (topic == nullptr || !is_timer_topic(topic->name, topic->configs)) continue;
+    auto& status = timers_[std::string(target_of_timers(topic->name))];
+    const auto found = std::ranges::lower_bound(known, topic->name, {}, &service::TimerStatus::topic);
+    if (found != known.end() && found->topic == topic->name) status = *found;
+  }
+}
 
 std::string GroupsJson::of_all(const state::ConsumerGroups& groups) const {
   Writer writer(*this);

@@ -3,6 +3,8 @@
 #pragma once
 
 #include <cstddef>
+#include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <utility>
@@ -35,6 +37,10 @@ class GroupsJson {
     lists_jobs_ = true;
     jobs_ = std::move(jobs);
   }
+  // Makes of_one() sum up the timers of a share group's topics.
+  void add_timers(const service::TopicService& topic_service);
+  // Makes of_one() say that the token may neither configure nor delete the group.
+  void mark_read_only() { is_read_only_ = true; }
 
   std::size_t partitions() const { return view_.partition_count(); }
   std::string of_all(const state::ConsumerGroups& groups) const;
@@ -51,6 +57,9 @@ class GroupsJson {
   state::LockCounts locks_;
   state::ConsumerGroups groups_;
   service::HttpWorkersByGroup http_workers_;
+  // The keys are the topics that have timers. Only the leader knows their status.
+  std::map<std::string, std::optional<service::TimerStatus>, std::less<>> timers_;
+  bool is_read_only_ = false;
   bool lists_jobs_ = false;
   std::optional<std::vector<service::UnfinishedJob>> jobs_;
 };
