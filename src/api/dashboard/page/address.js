@@ -1,16 +1,14 @@
 // The address of a view is #/SECTION/NAME?QUERY. It holds all that a colleague needs to see the same, and never the token.
 import { path, withQuery } from "./ask.js";
+import { decodeName } from "./names.js";
 
 export const addressOf = (section, name = "", query = {}) =>
   withQuery(name === "" ? `#/${section}` : path`#/${section}/${name}`, query).replaceAll("%2F", "/");
 
 export function currentRoute() {
   const [, section, name, query] = location.hash.match(/^#?\/?([^/?]*)\/?([^?]*)(.*)$/);
-  try {
-    return { section, name: decodeURIComponent(name), query: Object.fromEntries(new URLSearchParams(query)) };
-  } catch {
-    return { section: null, name: "", query: {} };
-  }
+  const pairs = query.slice(1).split("&").filter(Boolean).map((pair) => pair.replaceAll("+", " ").match(/([^=]*)=?(.*)/).slice(1).map(decodeName));
+  return { section, name: decodeName(name), query: Object.fromEntries(pairs) };
 }
 
 // Shows the view at an address. Without an address, it loads the current view again.

@@ -1,4 +1,5 @@
 // Requests to the member that served this page.
+import { encodeName } from "./names.js";
 import { Refusal, request } from "./request.js";
 import { dropToken, tokenInPlaceOf, tokenToSend } from "./session.js";
 
@@ -16,7 +17,7 @@ export async function ask(path, options) {
 }
 
 // A template tag that percent-encodes the names in a path.
-export const path = (texts, ...names) => String.raw(texts, ...names.map(encodeURIComponent));
+export const path = (texts, ...names) => String.raw(texts, ...names.map(encodeName));
 
 // Omits empty parameters. URLSearchParams would write a space as +, which the member does not decode.
 export function withQuery(start, query) {
@@ -26,6 +27,9 @@ export function withQuery(start, query) {
 
 // Returns the body of a successful response, and throws an error for the user otherwise.
 export async function call(method, target, content, extraHeaders) {
+  // The browser would resolve such a segment, and so request another path.
+  const [, dots] = target.split("?")[0].match(/\/(\.\.?)(?:\/|$)/) ?? [];
+  if (dots) throw new Error(`A browser cannot request the name "${dots}". Use bellwetherctl for it.`);
   const isPlain = content?.constructor === Object;
   const { status, body } = await ask(target, { method, body: isPlain ? JSON.stringify(content) : content, seconds: 30, headers: extraHeaders }).catch(() => {
     throw new Error(`This member did not respond.${method === "GET" ? "" : " The change may have been made, so check before you retry."}`);
@@ -33,6 +37,14 @@ export async function call(method, target, content, extraHeaders) {
   if (status !== 200) throw new Refusal(status, body);
   return body;
 }
+
+// What a view is about does not exist, or the token may not see it. The router then hides the view's content and buttons.
+export class Absent extends Error {}
+
+// Wraps the request for what a view is about.
+export const orAbsent = (response) => response.catch((error) => {
+  throw error.status === 404 || error.status === 403 ? new Absent(error.message) : error;
+});
 
 let hasLeader = true;
 export function onLeader(leader) { hasLeader = Boolean(leader); }

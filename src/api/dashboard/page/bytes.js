@@ -1,10 +1,10 @@
 // Shows users' bytes as indented JSON, text or hex, and reads them back from a field.
-import { html } from "./dom.js";
+import { html, setText } from "./dom.js";
 import { choice } from "./forms.js";
 import { badge, button, quiet } from "./widgets.js";
 import { size, visible } from "./words.js";
 
-const shownBytesMax = 64 * 1024, excerptLengthMax = 200, indentMax = 32, bytesPerLine = 16;
+const shownBytesMax = 64 * 1024, excerptLengthMax = 200, indentMax = 32, bytesPerLine = 16, carriageReturn = 13;
 
 export const fromText = (text) => new TextEncoder().encode(text);
 export const toBase64 = (bytes) => btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(""));
@@ -24,7 +24,27 @@ export function toText(bytes) {
   }
 }
 
-export const formatChoice = (chosen) => choice("The value is written as", "format", [["text", "Text"], ["hex", "Hex"]], chosen);
+// Returns null unless a text field can hold the bytes. It would drop carriage returns.
+export const toFieldText = (bytes) => (bytes.includes(carriageReturn) ? null : toText(bytes));
+
+// Changing the format converts the dialog's field `value`, or refuses, so that it never changes the bytes.
+export function formatChoice(chosen = "text") {
+  function onchange({ target }) {
+    const { value } = target.form.elements, problem = target.form.querySelector("output");
+    if (target.value === chosen) return;
+    try {
+      const bytes = typedBytes({ value: value.value, format: chosen });
+      const converted = target.value === "hex" ? toHex(bytes) : toFieldText(bytes);
+      if (converted === null) throw new Error("The value stays hex, because a text field cannot hold its bytes. To replace it with text, clear it first.");
+      [value.value, chosen] = [converted, target.value];
+      setText(problem, "");
+    } catch (error) {
+      target.value = chosen;
+      setText(problem, error.message);
+    }
+  }
+  return choice("The value is written as", "format", [["text", "Text"], ["hex", "Hex"]], chosen, { onchange });
+}
 
 export function typedBytes({ value, format }) {
   if (format === "text") return fromText(value);

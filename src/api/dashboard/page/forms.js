@@ -11,10 +11,10 @@ const labelled = (label, control) => html("label", { class: "field" }, html("spa
 
 export const field = (label, name, attributes = {}) => labelled(label, html("input", { name, autocomplete: "off", autocapitalize: "off", spellcheck: "false", ...attributes }));
 export const textField = (label, name, rows, text = "") => labelled(label, html("textarea", { name, rows, autocapitalize: "off", spellcheck: "false" }, text));
-export const checkbox = (label, name) => html("label", {}, html("input", { name, type: "checkbox" }), label);
+export const checkbox = (label, name, attributes = {}) => html("label", {}, html("input", { name, type: "checkbox", ...attributes }), label);
 // The choices are pairs of a value and its label.
 export const options = (choices, chosen) => choices.map(([value, text]) => html("option", { value, selected: value === chosen }, text));
-export const choice = (label, name, choices, chosen) => labelled(label, html("select", { name }, options(choices, chosen)));
+export const choice = (label, name, choices, chosen, attributes = {}) => labelled(label, html("select", { name, ...attributes }, options(choices, chosen)));
 export const partitionChoices = (partitions, none) => [["", none], ...Array.from({ length: partitions }, (_, i) => [`${i}`, `${i}`])];
 export const valuesOf = (form) => Object.fromEntries([...form.elements].filter(({ name }) => name)
   .map(({ name, type, checked, value }) => [name, type === "checkbox" ? checked : value]));
@@ -45,6 +45,8 @@ export function openDialog({ title, content, action, destroys = false, act }) {
     form.ariaBusy = "true";
     setText(problem, "");
     try {
+      // A write could create again what was deleted while the dialog was open.
+      if (byId("view").classList.contains("is-absent")) throw new Error(`Nothing was changed: ${byId("problem").textContent}`);
       const notice = await act(valuesOf(form), { go: ifStillHere(go), openDialog: ifStillHere(openDialog) });
       if (!notice) return;
       dialog.close(notice);

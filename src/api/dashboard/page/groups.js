@@ -1,11 +1,13 @@
 // The list of groups, and one group with its lag, its members and the owner of each partition. A share group has jobs instead.
 import { addressOf } from "./address.js";
-import { call, getLatest, path } from "./ask.js";
+import { call, getLatest, orAbsent, path } from "./ask.js";
 import { html, patch } from "./dom.js";
 import { openDialog } from "./forms.js";
 import { may, mayUseGroup } from "./permissions.js";
 import { getProblems, problemList } from "./problems.js";
-import { configsTable, httpWorkersNote, isShare, jobColumns, jobFacts, jobNotes } from "./queues.js";
+import { pauseButton } from "./queue_actions.js";
+import { failedJobsCard, unfinishedJobs } from "./queue_jobs.js";
+import { configsTable, hasWorkers, httpWorkersNote, isShare, jobColumns, jobFacts, jobNotes, leaderView, queueState, workersColumn } from "./queues.js";
 import { openReset } from "./reset.js";
 import { historyCard } from "./samples.js";
 import { heldBackIn, heldBackNote } from "./transactions.js";
@@ -14,7 +16,7 @@ import { ago, count, duration, visible } from "./words.js";
 
 const topicsInRowMax = 3, topicsInFullMax = 5;
 
-const stateOf = ({ members }) => (members > 0 ? badge("active", "good") : badge("no members"));
+const stateOf = (group) => (isShare(group) ? queueState(group) : group.members > 0 ? badge("active", "good") : badge("no members"));
 const topicLinks = (topics) => [topics.slice(0, topicsInRowMax).map(({ topic }, i) => [i > 0 && ", ", link("topics", topic)]),
   topics.length > topicsInRowMax && ` and ${count(topics.length - topicsInRowMax)} more`];
 
@@ -26,7 +28,10 @@ const groupColumns = [
   numberColumn("Lag", ({ topics }) => sum(topics, "lag")),
 ];
 
-const shareGroupColumns = [...groupColumns.slice(0, 3), numberColumn("Workers", ({ members }) => members, count, "minor"), ...jobColumns];
+const [groupColumn, stateColumn, topicsColumn] = groupColumns;
+// A phone has no space for the state beside three numbers, so the state goes below the name there.
+const shareGroupColumns = [{ ...groupColumn, cell: (group) => [groupColumn.cell(group), html("div", { class: "only-narrow" }, stateColumn.cell(group))] },
+  { ...stateColumn, kind: "text minor" }, topicsColumn, workersColumn, ...jobColumns];
 
 // Returns {content, show(groups)}. Share groups have a list of their own, if there are any.
 function groupLists(ifEmpty) {
@@ -48,7 +53,7 @@ function groupLists(ifEmpty) {
 export function groupsView() {
   const summary = stack(), list = groupLists("There are no groups. A group appears with its first commit.");
   async function refresh() {
-    const { groups } = await getLatest("/v1/groups");
+    const { groups } = await getLatest("/v1/groups", leaderView);
     patch(summary, facts({ Groups: count(groups.length), Members: count(sum(groups, "members")), Lag: count(sum(groups, "lag")) }));
     list.show(groups);
   }
@@ -58,7 +63,7 @@ export function groupsView() {
 export function groupsTab({ name }) {
   const list = groupLists("No group has committed an offset in this topic.");
   async function refresh() {
-    const { groups } = await getLatest("/v1/groups");
+    const { groups } = await getLatest("/v1/groups", leaderView);
     list.show(groups.map((group) => ({ ...group, topics: group.topics.filter(({ topic }) => topic === name) })).filter(({ topics }) => topics.length > 0)
       .map((group) => ({ ...group, jobs: group.topics[0].jobs })));
   }
@@ -117,23 +122,28 @@ const memberColumns = [
 
 export function groupView({ name, query }) {
   const actions = bar(), summary = stack(), plot = historyCard("Lag", name), details = stack(), members = card(), configs = card();
+  const unfinished = card(), failed = failedJobsCard();
   // A group can have thousands of partitions. With many topics it lists them, and shows the partitions of the chosen one.
   const list = listing("Topics", [{ ...nameColumn("Topic"), cell: ({ topic }) => link("groups", name, { topic }, topic) }, numberColumn("Lag", ({ lag }) => lag)]);
   list.element.hidden = true;
   async function refresh() {
-    const [group, problems] = await Promise.all([getLatest(path`/v1/groups/${name}`), getProblems({ group: name })]);
+    const [group, problems] = await Promise.all([orAbsent(getLatest(path`/v1/groups/${name}`, { ...leaderView, jobs: true })),
+      getProblems({ group: name })]);
     const topics = topicsOf(group), hasMany = topics.length > topicsInFullMax, totalLag = sum(topics, "lag");
     const shown = topics.filter(({ topic }) => !hasMany || topic === query.topic);
     const heldBack = await Promise.all(shown.map(({ topic }) => heldBackIn(topic)));
-    patch(actions, group.members === 0 && mayUseGroup(name) && topics.every(({ topic }) => may("view", topic)) && button("Delete group", () => remove(name), { class: "danger" }));
+    patch(actions, isShare(group) && pauseButton(group), !hasWorkers(group) && !group.read_only && button("Delete group", () => remove(name), { class: "danger" }));
     patch(summary, facts(isShare(group) ? jobFacts(group) : { Lag: count(totalLag), Members: count(group.members), Topics: count(topics.length) }),
-      isShare(group) && jobNotes(group.jobs), problemList(problems));
+      group.paused && warning("This queue is paused, so its workers get no jobs."), isShare(group) && jobNotes(group.jobs), problemList(problems));
     plot.add(totalLag);
     patch(details, shown.map((entry, i) => topicCard(group, entry, heldBack[i])));
     list.element.hidden = !hasMany;
     if (hasMany) list.show(topics.map((entry) => ({ ...entry, name: entry.topic })));
     patch(members, group.consumers.length > 0 && [html("h2", {}, "Members"), table("Members", memberColumns, group.consumers)]);
     patch(configs, configsTable(group));
+    patch(unfinished, unfinishedJobs(group));
+    await failed.refresh(group);
   }
-  return { refresh, content: [heading([link("groups", "", {}, "Groups"), visible(name)], actions), summary, plot.element, details, list.element, members, configs] };
+  return { refresh, content: [heading([link("groups", "", {}, "Groups"), visible(name)], actions), summary,
+    unfinished, failed.element, plot.element, details, list.element, members, configs] };
 }

@@ -1,17 +1,24 @@
 // The key-value store: the keys under a prefix, the locks, the leases, and one key. Every write is a check-and-set.
 import { addressOf } from "./address.js";
-import { ask, call, get, ifLeaderless, path, withQuery } from "./ask.js";
-import { downloadButton, formatChoice, fromBase64, showBytes, toHex, toText, typedBytes } from "./bytes.js";
+import { Absent, ask, call, get, ifLeaderless, path, withQuery } from "./ask.js";
+import { downloadButton, formatChoice, fromBase64, showBytes, toBase64, toFieldText, toHex, typedBytes } from "./bytes.js";
 import { html, patch } from "./dom.js";
 import { field, openDialog, textField } from "./forms.js";
+import { bytesOfName, decodeName } from "./names.js";
 import { may, mayAny, readablePrefixes } from "./permissions.js";
 import { Refusal } from "./request.js";
 import { bar, button, card, facts, heading, link, listing, quiet, stack, table, warning } from "./widgets.js";
-import { count, duration, size, visible } from "./words.js";
+import { count, duration, plural, size, visible } from "./words.js";
 
-const heldMax = 100, carriageReturn = 13;
+const heldMax = 100;
 
-const keyPath = (key) => path`/v1/kv/${key}`;
+// Browsers and proxies resolve `..` and `//` in a path, even if they are percent-encoded. With `encoded`, the member decodes twice.
+function keyTarget(key, query) {
+  const escaped = /(^|\/)(\.?\.?\/|\.\.?$)/.test(key) ? /[%./]/g : /%/g;
+  const once = key.replace(escaped, (character) => `%${character.charCodeAt(0).toString(16)}`);
+  return withQuery(path`/v1/kv/${once}`, { ...query, encoded: true });
+}
+
 const folderOf = (key) => key.slice(0, key.lastIndexOf("/") + 1);
 
 function stepsTo(key) {
@@ -20,7 +27,7 @@ function stepsTo(key) {
 }
 
 async function checkAndSet(method, { key, revision, flags }, value) {
-  if (await call(method, withQuery(keyPath(key), { cas: revision, flags }), value) === true) return;
+  if (await call(method, keyTarget(key, { cas: revision, flags }), value) === true) return;
   throw new Error(revision === 0 ? "This key exists already. Open it to change its value."
     : "Nothing was changed, because somebody else has changed this key meanwhile. Cancel to see its new value.");
 }
@@ -37,8 +44,7 @@ const create = (prefix) => openDialog({
 });
 
 function edit(record) {
-  // A text field would drop carriage returns, so a value that has any is edited as hex.
-  const text = record.value.includes(carriageReturn) ? null : toText(record.value);
+  const text = toFieldText(record.value);
   openDialog({
     title: `Edit ${record.key}`,
     content: [textField("Value", "value", 12, text ?? toHex(record.value)), formatChoice(text === null ? "hex" : "text"),
@@ -52,9 +58,22 @@ function edit(record) {
   });
 }
 
-const remove = ({ key, revision, session }) => openDialog({
+// etcdctl writes a lease's id in hex.
+const leaseName = (id) => BigInt(id).toString(16).padStart(16, "0");
+
+// Returns {state, ifDeleted} in sentences, or undefined for a key with neither a session nor a lease.
+function holdOn({ key, session, lease }) {
+  if (session) return { state: `The session ${session} holds this key as a lock.`, ifDeleted: "This also takes the lock from its holder. " };
+  if (!lease) return undefined;
+  // Each contender for etcd's lock NAME attaches the key NAME/LEASE to its lease.
+  if (!key.endsWith(`/${BigInt(lease).toString(16)}`)) return { state: `This key is deleted when the lease ${leaseName(lease)} expires.` };
+  return { state: `With this key, the lease ${leaseName(lease)} holds the etcd lock ${visible(folderOf(key).slice(0, -1))}, or waits for it.`,
+    ifDeleted: "This also takes the lock from its holder, or a waiting client's place in line. " };
+}
+
+const remove = ({ key, revision, hold }) => openDialog({
   title: `Delete the key ${key}?`,
-  content: html("p", {}, session && "This also takes the lock from its holder. ", "The value cannot be brought back."),
+  content: html("p", {}, hold?.ifDeleted, "The value cannot be brought back."),
   action: "Delete",
   destroys: true,
   async act(_, next) {
@@ -66,10 +85,14 @@ const remove = ({ key, revision, session }) => openDialog({
 
 // The member refuses a listing that is wider than the token's prefixes, so those prefixes take its place.
 async function entriesUnder(prefix) {
-  if (!may("get", prefix)) return readablePrefixes().filter((key) => key.startsWith(prefix)).map((key) => ({ key, isPrefix: true }));
+  if (!may("get", prefix)) {
+    const readable = readablePrefixes().filter((key) => key.startsWith(prefix));
+    if (readable.length === 0) throw new Absent(`This token may not read ${prefix === "" ? "any keys" : `the keys under ${prefix}`}.`);
+    return readable.map((key) => ({ key, isPrefix: true }));
+  }
   try {
-    const keys = await get(keyPath(prefix), { keys: true, separator: "/", stale: ifLeaderless() });
-    return keys.map((key) => ({ key, isPrefix: key.endsWith("/") && key !== prefix }));
+    const keys = await get(keyTarget(prefix, { keys: true, separator: "/", stale: ifLeaderless() }));
+    return keys.map(decodeName).map((key) => ({ key, isPrefix: key.endsWith("/") && key !== prefix }));
   } catch (error) {
     if (error.status === 404) return [];
     throw error;
@@ -81,47 +104,59 @@ const entryColumns = [
     cell: ({ key, name, isPrefix }) => (isPrefix ? link("keys", "", { prefix: key }, name) : link("keys", key, {}, name)) },
   { title: "Kind", order: ({ isPrefix }) => !isPrefix, cell: ({ isPrefix }) => quiet(isPrefix ? "prefix" : "key") },
 ];
+const keyLink = (encoded) => link("keys", decodeName(encoded));
+const etcdHolder = ({ value, lease, waiting }) =>
+  [value && `${visible(value)}, by `, `etcd lease ${leaseName(lease)}`, waiting > 0 && quiet(`, with ${plural(waiting, "client")} waiting`)];
 const lockColumns = [
-  { title: "Key", kind: "text", cell: ({ key }) => link("keys", key) },
-  { title: "Held by", kind: "text", cell: ({ value, name, session }) => visible(value || name || session) },
+  { title: "Key", kind: "text", cell: ({ key }) => keyLink(key) },
+  { title: "Held by", kind: "text", cell: (lock) => (lock.lease ? etcdHolder(lock) : visible(lock.value || lock.name || lock.session)) },
 ];
 const leaseColumns = [
-  // etcdctl writes a lease's id in hex.
-  { title: "Lease", cell: ({ id }) => BigInt(id).toString(16).padStart(16, "0") },
+  { title: "Lease", cell: ({ id }) => leaseName(id) },
   { title: "TTL", kind: "number", cell: ({ ttl_ms }) => duration(ttl_ms) },
-  { title: "First keys", kind: "text", cell: ({ keys }) => (keys.length === 0 ? quiet("none") : keys.map((key) => html("div", {}, link("keys", key)))) },
+  { title: "First keys", kind: "text", cell: ({ keys }) => (keys.length === 0 ? quiet("none") : keys.map((key) => html("div", {}, keyLink(key)))) },
 ];
 
 // Fills a card with the first locks or leases.
-async function showHeld(holder, title, columns) {
-  const name = title.toLowerCase(), held = await get(`/v1/${name}`, { stale: true, limit: heldMax });
+async function showHeld(holder, title, columns, query) {
+  const name = title.toLowerCase(), held = await get(`/v1/${name}`, { ...query, encoded: true, stale: true, limit: heldMax });
   patch(holder, held.count > 0 && [html("h2", {}, title), table(title, columns, held[name]),
     held.count > heldMax && quiet(`… and ${count(held.count - heldMax)} more`)]);
 }
 
 export function keysView({ query: { prefix = "" } }) {
   const list = listing("Keys", entryColumns, "There are no keys here."), locks = card(), leases = card();
+  const ifPartial = !may("get", prefix) && quiet("This token may read only the prefixes that are listed.");
   async function refresh() {
     const entries = await entriesUnder(prefix);
     list.show(entries.map((entry) => ({ ...entry, name: entry.key.slice(folderOf(prefix).length) || entry.key })));
-    if (prefix === "") await Promise.all([showHeld(locks, "Locks", lockColumns), showHeld(leases, "Leases", leaseColumns)]);
+    if (prefix === "") await Promise.all([showHeld(locks, "Locks", lockColumns, { etcd: true }), showHeld(leases, "Leases", leaseColumns)]);
   }
   const mayCreate = prefix === "" ? mayAny("put") : may("put", prefix);
   return { refresh, content: [
-    heading(prefix === "" ? ["Keys"] : stepsTo(prefix), mayCreate && button("Create key", () => create(prefix), { class: "primary" })), list.element, locks, leases] };
+    heading(prefix === "" ? ["Keys"] : stepsTo(prefix), mayCreate && button("Create key", () => create(prefix), { class: "primary" })), ifPartial, list.element, locks, leases] };
+}
+
+// Only etcd's API shows a key's lease. Returns its id as a decimal string, or undefined.
+async function leaseOf(key) {
+  const { kvs } = await call("POST", "/v3/kv/range", { key: toBase64(bytesOfName(key)), keys_only: true, serializable: true });
+  return kvs?.[0].lease;
 }
 
 export function keyView({ name: key }) {
   const actions = bar(), holder = stack();
   async function refresh() {
-    const { status, body, text } = await ask(withQuery(keyPath(key), { stale: ifLeaderless() }), { seconds: 30 });
-    if (status !== 200) throw new Refusal(status, status === 404 ? `There is no key ${key}.` : body);
+    const { status, body, text } = await ask(keyTarget(key, { stale: ifLeaderless() }), { seconds: 30 });
+    if (status === 404) throw new Absent(`There is no key ${key}.`);
+    if (status === 403) throw new Absent(`This token may not read the key ${key}.`);
+    if (status !== 200) throw new Refusal(status, body);
     const [{ Value, ModifyIndex, CreateIndex, Session }] = body;
+    const hold = holdOn({ key, session: Session, lease: await leaseOf(key) });
     // A write has to repeat the flags. They have 64 bits, which a parsed number would round.
-    const record = { key, value: fromBase64(Value ?? ""), revision: ModifyIndex, session: Session, flags: text.match(/"Flags":(\d+)/)[1] };
+    const record = { key, value: fromBase64(Value ?? ""), revision: ModifyIndex, hold, flags: text.match(/"Flags":(\d+)/)[1] };
     patch(actions, may("put", key) && [button("Edit", () => edit(record), { class: "primary" }), button("Delete key", () => remove(record), { class: "danger" })]);
     patch(holder, facts({ Size: size(record.value.length), Revision: count(ModifyIndex), "First revision": count(CreateIndex), Flags: record.flags }),
-      Session && warning(`The session ${Session} holds this key as a lock.`),
+      hold && warning(hold.state),
       card(bar(html("h2", {}, "Value"), downloadButton(record.value, key)), showBytes(record.value)));
   }
   return { refresh, content: [heading(stepsTo(key), actions), holder] };

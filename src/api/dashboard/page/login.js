@@ -54,5 +54,5 @@ byId("login").addEventListener("submit", (event) => {
   event.preventDefault();
   useToken(byId("login-token").value.trim());
   byId("login-token").value = "";
-  setText(byId("login-answer"), "");
+  setText(byId("login-answer"), loginFailure());
 });

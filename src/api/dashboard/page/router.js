@@ -1,7 +1,7 @@
 // Shows the view that the address names, and keeps it fresh.
 // A view is a function of {name, query, signal} that returns {content, refresh}. The signal aborts when the user leaves.
 import { addressOf, currentRoute } from "./address.js";
-import { pause } from "./ask.js";
+import { Absent, pause } from "./ask.js";
 import { byId, html, patch, setText, svg } from "./dom.js";
 import { groupView, groupsView } from "./groups.js";
 import { keyView, keysView } from "./keys.js";
@@ -42,9 +42,12 @@ const unknownView = () => ({ content: [], refresh: async () => { throw new Error
 async function keepFresh(view, signal, focusId) {
   for (let isFirst = true; !signal.aborted; isFirst = false) {
     const began = performance.now();
-    const problem = await view.refresh().then(() => "", (error) => visible(error.message));
+    const error = await view.refresh().then(() => null, (failure) => failure);
     if (signal.aborted) return;
-    setText(byId("problem"), problem);
+    // Something new has the name now, so the view must keep nothing of the old one.
+    if (!error && byId("view").classList.contains("is-absent")) return show();
+    if (error instanceof Absent) byId("view").classList.add("is-absent");
+    setText(byId("problem"), visible(error?.message ?? ""));
     // The keyboard returns to the control that led here, if this view has it too.
     if (isFirst && document.activeElement === main) byId(focusId)?.focus();
     byId("view").ariaBusy = "false";
@@ -58,6 +61,7 @@ function clear() {
   shown = null;
   for (const dialog of document.querySelectorAll("dialog")) dialog.remove();
   for (const id of ["view", "problem"]) byId(id).replaceChildren();
+  byId("view").classList.remove("is-absent");
   byId("view").ariaBusy = "true";
 }
 

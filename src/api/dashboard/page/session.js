@@ -10,11 +10,19 @@ const exchangeSeconds = 20;
 
 // A typed token has only `token`. A provider's also has `refreshToken` (maybe empty), `refreshAt` and `expiresAt`.
 // `failure` says why the last login or refresh has failed. Each change replaces the whole object.
-let session = JSON.parse(sessionStorage.getItem(storageKey)) ?? { token: "" };
+let session = checked(JSON.parse(sessionStorage.getItem(storageKey)) ?? { token: "" });
 let refreshInFlight = null;
 
+// The browser refuses to send a header with such a character, which would look like an outage.
+function checked(next) {
+  const [wrong] = next.token.match(/[^ -~]/u) ?? [];
+  if (wrong === undefined) return next;
+  const code = wrong.codePointAt(0).toString(16).toUpperCase().padStart(4, "0");
+  return { token: "", failure: `The token is malformed: it has the character U+${code}. Copy it again, without quotes.` };
+}
+
 function store(next) {
-  session = next;
+  session = checked(next);
   sessionStorage.setItem(storageKey, JSON.stringify(session));
 }
 

@@ -1,6 +1,6 @@
 // The list of topics, and one topic with its tabs. A tab is a view whose refresh gets the topic.
 import { addressOf } from "./address.js";
-import { call, getLatest, path } from "./ask.js";
+import { call, getLatest, orAbsent, path } from "./ask.js";
 import { html, patch } from "./dom.js";
 import { field, openDialog } from "./forms.js";
 import { groupsTab } from "./groups.js";
@@ -84,7 +84,7 @@ export function topicView(route) {
   const chosen = tabs.find(({ id }) => id === query.tab) ?? tabs[0], tab = chosen.view(route);
   const rates = new Rates(), actions = bar(), summary = stack();
   async function refresh() {
-    const [topic, heldBack, problems] = await Promise.all([getLatest(path`/v1/topics/${name}`, { defaults: chosen.id === "settings" || null }),
+    const [topic, heldBack, problems] = await Promise.all([orAbsent(getLatest(path`/v1/topics/${name}`, { defaults: chosen.id === "settings" || null })),
       heldBackIn(name), getProblems({ topic: name })]);
     topic.heldBack = heldBack;
     rates.add([["all", topic.appended ?? topic.next], ...topic.offsets.map(({ partition, next }) => [partition, next])]);

@@ -1,4 +1,5 @@
 // What the state of the cluster means, in a sentence.
+import { hexOfInvalid, invalidByte } from "./names.js";
 
 export const count = (number) => Math.round(number).toLocaleString("en");
 
@@ -25,7 +26,8 @@ export const dateAndClock = (time) => new Date(time).toLocaleString("sv");
 
 // What would move the cursor, ring or turn the line around is shown, not done.
 export const visible = (text) => text.replace(/[\u0000-\u0008\u000b-\u001f\u007f-\u009f\u200e\u200f\u202a-\u202e\u2066-\u2069]/g,
-  (character) => (character < " " ? String.fromCharCode(0x2400 + character.charCodeAt(0)) : `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`));
+  (character) => (character < " " ? String.fromCharCode(0x2400 + character.charCodeAt(0)) : `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`))
+  .replace(invalidByte, (surrogate) => `\\x${hexOfInvalid(surrogate)}`);
 
 export const clock = (time) => new Date(time).toLocaleTimeString("en-GB");
 const list = (members) => members.map((member) => member.id).join(", ");
