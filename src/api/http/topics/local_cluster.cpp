@@ -8,7 +8,6 @@
 
 #include "api/http/body_buffer.hpp"
 #include "api/http/calls.hpp"
-#include "base/assert.hpp"
 #include "base/step_name.hpp"
 #include "protocol/limits.hpp"
 #include "service/rights.hpp"
@@ -90,9 +89,14 @@ asio::awaitable<void> LocalCluster::serve_call(const redrive::Call* call, Respon
     *response = response_of(*refusal);
     co_return;
   }
-  // The session has checked only that the client has a token, so the route's handler has to judge the grant.
+  // The session has checked only that the client has a token, so the route's handler has to judge the grant. A letter's
+  // headers name a part of the path, and so could lead to any other route.
   const Route& route = *std::get<const Route*>(resolved);
-  BELLWETHER_ASSERT(route.right == access::Right::token && route.traits.judges_grant);
+  if (route.right != access::Right::token || !route.traits.judges_grant ||
+      !std::holds_alternative<Route::Later>(route.handler)) {
+    *response = response_of(refuse(404, ErrorCode::no_log, "there is no such topic or group"));
+    co_return;
+  }
   Manner manner;
   *response = co_await std::get<Route::Later>(route.handler)(std::move(request), manner, **exchange_);
 }
