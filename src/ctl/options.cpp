@@ -121,6 +121,17 @@ settings::Command define_tail(Options& options) {
   tail.flags.push_back({.names = "--decode",
                         .help = "print Avro, Protobuf and JSON Schema values as JSON; with --json, keys too",
                         .reader = settings::into_switch(options.decodes)});
+  // A group would commit the offsets of the messages that the search leaves out.
+  tail.flags.push_back({.names = "--key",
+                        .value = "KEY",
+                        .help = "print only messages with this key, as stored or as --decode shows it",
+                        .reader = settings::into_text(options.searched_key),
+                        .excludes = {"--group"}});
+  tail.flags.push_back({.names = "--contains",
+                        .value = "TEXT",
+                        .help = "print only messages with this text in a header or the (decoded) value",
+                        .reader = settings::into_text(options.searched_text),
+                        .excludes = {"--group"}});
   return tail;
 }
 

@@ -173,6 +173,8 @@ struct Options {
   bool offsets = false;
   bool local = false;
   bool decodes = false;
+  std::optional<std::string> searched_key;
+  std::optional<std::string> searched_text;
 
   std::chrono::milliseconds every{1'000};          // watch
   std::optional<std::chrono::milliseconds> after;  // doctor

@@ -89,8 +89,8 @@ node::Program::Languages make_languages(const node::Options& options, service::S
   auto gateway = std::make_shared<etcd::JsonGateway>(service, etcd);
   const registry::FrontEnd::Options registry_options{.store_bytes_max = options.store_bytes};
   auto schemas = std::make_shared<registry::FrontEnd>(service, executor, registry_options);
-  std::vector<std::shared_ptr<http::FrontEnd>> all{
-      std::move(consul), std::move(gateway), std::make_shared<dns::HttpFrontEnd>(dns), std::move(schemas)};
+  std::vector<std::shared_ptr<http::FrontEnd>> all{std::move(consul), std::move(gateway),
+                                                   std::make_shared<dns::HttpFrontEnd>(dns), schemas};
   auto front_ends = std::make_shared<http::FrontEnds>(std::move(all));
   auto count_call = [&service](std::string_view method, std::string_view code) {
     service.on_grpc_call(method, code);
@@ -101,6 +101,7 @@ node::Program::Languages make_languages(const node::Options& options, service::S
                                              options.consumer_session_timeout};
   const auto syslog = std::make_shared<syslog::Server>(service, executor, syslog_settings(options));
   return {.http = std::make_shared<http::Server>(service, limits, std::move(front_ends), options.keyring,
+                                                 std::move(schemas),
                                                  node::make_leader_queries(service, executor)),
           .http2 = std::make_shared<grpc::Server>(std::move(etcd), limits, std::move(count_call)),
           .syslog = syslog,

@@ -24,10 +24,12 @@ SUBJECTS = {
     "src/api/etcd": "etcd* grpc patroni rights beliefs logins_http",
     "src/api/grpc": "etcd* grpc checks logins_http",
     "src/api/http": "http bad_http log_calls console_calls committed_reads proxy readme shippers spellings rights "
-                    "logins_http kafka_queue_tools queue_* unapplied_input timers dashboard_queues",
+                    "logins_http kafka_queue_tools queue_* unapplied_input timers dashboard_queues "
+                    "message_search",
     "src/api/kafka": "kafka* queue_* logins_kafka late_requests committed_reads rights topic_rules comparison timers",
     "src/api/problems": "doctor hosts rights alerts start_files kafka_queue_tools aging shares timers",
-    "src/api/registry": "registry_* rights schema_copy tail_decode dashboard_schemas doctor topic_copies",
+    "src/api/registry": "registry_* rights schema_copy tail_decode dashboard_schemas doctor topic_copies "
+                        "message_search dashboard_messages",
     "src/api/syslog": "syslog* senders",
     "src/backup": BACKUPS,
     "src/bucket": "backup_bucket backup_role release route_choice start_files",
@@ -38,8 +40,8 @@ SUBJECTS = {
                "manual packaging reading recover retention_settings revocation secret services spellings storage "
                "typing_mistakes waits watch purge doctor beliefs published_ports logins_programs data_owner "
                "one_address kafka_queue_tools queue_commands wait_command old_copies hosts schema_copy tail_decode "
-               "timers*",
-    "src/ctl/schemas": "schema_copy tail_decode topic_copies",
+               "timers* message_search",
+    "src/ctl/schemas": "message_search schema_copy tail_decode topic_copies",
     "src/election": f"{FAILOVER} links",
     "src/json_input": "topic_copies keys_as_text console_calls",
     "src/library": "library examples start beliefs logins_programs",

@@ -15,6 +15,8 @@
 
 namespace bellwether::http {
 
+class SchemaDecoding;
+
 using ReadAppend = std::variant<AppendRequest, Refusal>;
 
 class Exchange {
@@ -26,6 +28,7 @@ class Exchange {
   virtual service::Service& service() = 0;
   // Returns null if this server cannot ask the leader.
   virtual service::LeaderQueries* leader_queries() = 0;
+  virtual SchemaDecoding& decoding() = 0;
   // Returns what the request's token allows, or null if the request may do everything.
   virtual const std::shared_ptr<const access::Grant>& grant() const = 0;
   // Returns null at a node without a secret.

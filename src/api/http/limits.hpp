@@ -27,6 +27,8 @@ constexpr std::size_t blanks_per_line_max = 32 * bellwether::limits::kib;
 // One request searches for a key until it reaches either limit, and then tells where to continue.
 constexpr std::uint64_t searched_messages_max = 1'000'000;
 constexpr std::chrono::milliseconds search_time_max{500};
+// A search decodes in jobs of this length, so that it takes turns with the other calls of the schema registry.
+constexpr std::chrono::milliseconds search_decoding_turn{20};
 
 constexpr std::size_t gzip_bytes_min = 1024;  // shorter answers stay as they are
 

@@ -12,6 +12,7 @@
 #include "api/http/limits.hpp"
 #include "api/http/message_query.hpp"
 #include "api/http/message_text.hpp"
+#include "api/http/schema_decoding.hpp"
 #include "api/http/topics/topic_bodies.hpp"
 #include "api/http/topics/topic_call.hpp"
 #include "base/step_name.hpp"
@@ -35,6 +36,12 @@ std::size_t count_of(const LogMessages& messages) {
   return count;
 }
 
+std::size_t bytes_of_body(const auto& messages) {
+  std::size_t bytes = 0;
+  for (const Bytes& piece : messages.body) bytes += piece.size();
+  return bytes;
+}
+
 // This part of a stream moves to a worker with a large piece, and comes back with the text.
 struct TextMaker {
   explicit TextMaker(const MessageQuery& query) : text(query.as_events, query.tail.from, query.selection) {}
@@ -46,6 +53,15 @@ struct TextMaker {
     return packed;
   }
   std::string make(const auto& piece) { return pack(text.of(piece)); }
+  // A turn begins with its first decoded message, so the search advances however slow that one is.
+  std::string decode_for_a_turn(const MessageSearch::Decode& decode) {
+    std::optional<std::chrono::steady_clock::time_point> end;
+    return pack(text.go_on(decode, [&end] {
+      const auto now = std::chrono::steady_clock::now();
+      if (!end) end = now + limits::search_decoding_turn;
+      return now < *end;
+    }));
+  }
 
   StreamText text;
   std::unique_ptr<Compressor> compressor;
@@ -89,6 +105,10 @@ class MessagePieces final : public Pieces, public std::enable_shared_from_this<M
   Piece take() override {
     while (made_.empty() && !is_ordered_ && may_read_) {
       if (const auto end = early_end()) return last_piece(*end);
+      if (maker_.text.unfinished() != nullptr && !next_) {
+        order_decoding();
+        continue;
+      }
       if (!fetch()) break;
       Packet packet = *std::exchange(next_, std::nullopt);
       if (auto* messages = std::get_if<Messages>(&packet)) {
@@ -103,7 +123,7 @@ class MessagePieces final : public Pieces, public std::enable_shared_from_this<M
       }
     }
     keep_alive();
-    if (!is_ordered_) held_bytes_ = made_.empty() ? 0 : stream_->held_bytes();
+    if (!is_ordered_) held_bytes_ = made_.empty() ? 0 : stream_->held_bytes() + unfinished_bytes();
     return {.text = std::exchange(made_, {})};
   }
 
@@ -128,7 +148,7 @@ class MessagePieces final : public Pieces, public std::enable_shared_from_this<M
 
   // The node takes a stream for busy even if none of its messages has the key.
   void keep_alive() {
-    if (!query_.selection.filters() || is_ordered_ || maker_.text.scanned() == 0 ||
+    if (!query_.selection.search.filters() || is_ordered_ || maker_.text.scanned() == 0 ||
         Clock::now() < idle_text_at_)
       return;
     idle_text_at_ = Clock::now() + idle_text_every;
@@ -155,8 +175,7 @@ class MessagePieces final : public Pieces, public std::enable_shared_from_this<M
   // Makes the text at once if that takes about a millisecond at most, and else orders it from a worker.
   template <typename SomeMessages>
   void make(SomeMessages messages) {
-    std::size_t bytes = 0;
-    for (const Bytes& piece : messages.body) bytes += piece.size();
+    const std::size_t bytes = bytes_of_body(messages);
     const std::size_t at_once_bytes_max = (is_compressed_ ? 1 : 2) * limits::worked_at_once_bytes_max;
     const std::size_t bytes_around =
         bytes_around_a_message + maker_.text.offsets_in_id() * bytes_of_an_offset;
@@ -171,14 +190,36 @@ class MessagePieces final : public Pieces, public std::enable_shared_from_this<M
       return std::pair(std::move(maker), std::move(text));
     };
     // The workers call this only if the stream is not gone.
-    auto keep = [this](std::pair<TextMaker, std::string> made) {
-      maker_ = std::move(made.first);
-      made_ = std::move(made.second);
-      is_ordered_ = false;
-      exchange_.wake();
-    };
+    auto keep = [this](std::pair<TextMaker, std::string> made) { take_back(std::move(made)); };
     auto is_gone = [weak = weak_from_this()] { return weak.expired(); };
     exchange_.service().workers().put_aside(std::move(work), keep, {.is_gone = is_gone});
+  }
+
+  std::size_t unfinished_bytes() const {
+    const LogMessages* messages = maker_.text.unfinished();
+    return messages != nullptr ? bytes_of_body(*messages) : 0;
+  }
+
+  // Has the registry's job go on with the messages that the search has to decode. A refusal ends the stream.
+  void order_decoding() {
+    held_bytes_ = unfinished_bytes();
+    is_ordered_ = true;
+    const auto turn = std::make_shared<std::pair<TextMaker, std::string>>(std::move(maker_), "");
+    auto work = [turn](const MessageSearch::Decode& decode) {
+      turn->second = turn->first.decode_for_a_turn(decode);
+    };
+    auto keep = [this, turn](std::optional<ErrorAnswer> refusal) {
+      if (refusal) next_ = *std::move(refusal);
+      take_back(std::move(*turn));
+    };
+    decoding_ = exchange_.decoding().with_decoder(query_.of_log.value().log, exchange_.grant(), work, keep);
+  }
+
+  void take_back(std::pair<TextMaker, std::string> made) {
+    maker_ = std::move(made.first);
+    made_ = std::move(made.second);
+    is_ordered_ = false;
+    exchange_.wake();
   }
 
   // Lines that broke off have no last chunk, so that nobody takes them for the whole. An event says it in words.
@@ -210,7 +251,8 @@ class MessagePieces final : public Pieces, public std::enable_shared_from_this<M
   std::string made_;
   // The size of the messages that a worker has, or of what the node has read ahead while a piece is written.
   std::size_t held_bytes_ = 0;
-  // These two call back, so they are destroyed first.
+  // These three call back, so they are destroyed first.
+  Subscription decoding_;
   Subscription joining_;
   std::unique_ptr<service::MessageStream> stream_;
 };

@@ -2,7 +2,7 @@
 // if the reader wants that. Each piece can be read in full when it has arrived.
 // Errors:  those of message_query.hpp. An error of the node gets its status if it comes before the head is sent; later it is the
 //          last line or event.
-// Threads: the I/O thread. A worker makes the text of a large piece.
+// Threads: the I/O thread. A worker makes the text of a large piece, and the registry's job decodes for a search.
 #pragma once
 
 #include <asio/awaitable.hpp>

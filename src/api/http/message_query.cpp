@@ -116,8 +116,8 @@ std::optional<Refusal> go_on_behind(std::string_view event_id, ReadRequest& read
 }
 
 std::optional<Refusal> read_selection(std::string_view query, ReadRequest& read, Selection& selection) {
-  if (const auto key = query_value(query, "key")) selection.key = percent_decoded(*key);
-  if (const auto text = query_value(query, "contains")) selection.contains = percent_decoded(*text);
+  selection.search = MessageSearch(query_value(query, "key").transform(percent_decoded),
+                                   query_value(query, "contains").transform(percent_decoded));
   if (const auto list = query_value(query, "before")) {
     read.before = selection.before = offsets_in(percent_decoded(*list), number_of);
     if (read.before.empty() || read.follow)
@@ -128,7 +128,7 @@ std::optional<Refusal> read_selection(std::string_view query, ReadRequest& read,
     if (!selection.value_bytes) return wrong("value_bytes", "a number");
   }
   // The node would also count the messages that are not sent.
-  if (selection.filters() || !selection.before.empty())
+  if (selection.search.filters() || !selection.before.empty())
     selection.limit = std::exchange(read.limit, std::nullopt);
   return std::nullopt;
 }

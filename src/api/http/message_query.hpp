@@ -22,7 +22,7 @@ struct MessageQuery {
   std::optional<ReadRequest> of_log;
   Selection selection = {};
 
-  bool is_search() const { return selection.filters() && !as_events && !tail.follow; }
+  bool is_search() const { return selection.search.filters() && !as_events && !tail.follow; }
 };
 
 // `now_ms` is what a time such as since=10m counts from.

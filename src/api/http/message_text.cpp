@@ -1,9 +1,7 @@
 #include "api/http/message_text.hpp"
 
-#include <algorithm>
 #include <cstddef>
 #include <cstdint>
-#include <cstring>
 #include <string_view>
 #include <utility>
 
@@ -68,45 +66,55 @@ std::string StreamText::of(const ReadPlace& place) {
 
 std::string StreamText::idle() { return as_events_ ? ":\n" + id_line() + "\n" : blank(); }
 
-bool Selection::matches(const LogMessage& message) const {
-  if (key && message.key != *key) return false;
-  if (!contains) return true;
-  // Unlike find(), memmem() takes linear time for any input.
-  const auto is_in = [this](std::optional<std::string_view> text) {
-    return text && !text->empty() &&
-           ::memmem(text->data(), text->size(), contains->data(), contains->size()) != nullptr;
-  };
-  return is_in(message.value) || std::ranges::any_of(message.headers, [&](const auto& header) {
-           return is_in(header.name) || is_in(header.value);
-         });
+bool StreamText::is_beyond_selection(const Stamp& stamp) const {
+  const std::size_t at = position_of(stamp);
+  return is_at_limit() || (at < selection_.before.size() && stamp.offset >= selection_.before[at]);
 }
 
-bool StreamText::select(const Stamp& stamp, const LogMessage& message) {
-  const std::size_t at = place_.next.size() == 1 ? 0 : stamp.part;
-  if (is_at_limit() || (at < selection_.before.size() && stamp.offset >= selection_.before[at])) return false;
-  if (at < place_.next.size()) place_.next[at] = stamp.offset + 1;
+void StreamText::move_past(const Stamp& stamp) {
+  if (const std::size_t at = position_of(stamp); at < place_.next.size()) place_.next[at] = stamp.offset + 1;
   ++scanned_;
-  if (!selection_.matches(message)) return false;
+}
+
+void StreamText::add_message(std::string& text, MessageLines& lines, const Stamp& stamp,
+                             const LogMessage& message) {
   ++selected_;
-  return true;
+  blanks_ = 0;
+  if (as_events_) text.append(id_line()).append("data: ");
+  const std::size_t size = message.value.value_or("").size();
+  if (size > selection_.value_bytes.value_or(size)) {
+    lines.add_of_part(text, stamp, with_short_value(message, *selection_.value_bytes));
+    text.insert(text.rfind('}'), ",\"size\":" + std::to_string(size));
+  } else {
+    lines.add_of_part(text, stamp, message);
+  }
+  if (as_events_) text += '\n';
 }
 
 std::string StreamText::of(const LogMessages& messages) {
+  unfinished_ = messages;
+  finished_count_ = 0;
+  return go_on({}, [] { return false; });
+}
+
+std::string StreamText::go_on(const MessageSearch::Decode& decode, const std::function<bool()>& may_decode) {
+  using enum MessageSearch::Verdict;
+  const MessageSearch& search = selection_.search;
   std::string text;
   MessageLines lines;
-  for_each_log_message(messages, [&](const Stamp& stamp, const LogMessage& message) {
-    if (!select(stamp, message)) return;
-    blanks_ = 0;
-    if (as_events_) text.append(id_line()).append("data: ");
-    const std::size_t size = message.value.value_or("").size();
-    if (size > selection_.value_bytes.value_or(size)) {
-      lines.add_of_part(text, stamp, with_short_value(message, *selection_.value_bytes));
-      text.insert(text.rfind('}'), ",\"size\":" + std::to_string(size));
-    } else {
-      lines.add_of_part(text, stamp, message);
-    }
-    if (as_events_) text += '\n';
+  std::size_t count = 0;
+  bool has_stopped = false;
+  for_each_log_message(unfinished_.value(), [&](const Stamp& stamp, const LogMessage& message) {
+    if (has_stopped || ++count <= finished_count_ || is_beyond_selection(stamp)) return;
+    const MessageSearch::Verdict verdict = search.judge_stored_bytes(message);
+    has_stopped = verdict == needs_decoding && !may_decode();
+    if (has_stopped) return;
+    finished_count_ = count;
+    move_past(stamp);
+    if (verdict == matches || (verdict == needs_decoding && search.matches(message, decode)))
+      add_message(text, lines, stamp, message);
   });
+  if (!has_stopped) unfinished_.reset();
   return text;
 }
 

@@ -3,12 +3,15 @@
 #pragma once
 
 #include <cstddef>
+#include <functional>
 #include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "protocol/message_search.hpp"
 #include "protocol/packets.hpp"
+#include "protocol/plain_json.hpp"
 #include "protocol/topic_message.hpp"
 
 namespace bellwether::http {
@@ -21,16 +24,11 @@ std::string events_of(const Messages& messages);
 
 // Says which of the messages that the node reads are sent, and how much of each.
 struct Selection {
-  std::optional<std::string> key = {};
+  MessageSearch search = {};
   // The node stops at these offsets too, but only after a whole batch.
   std::vector<Offset> before = {};
   std::optional<std::uint64_t> limit = {};
   std::optional<std::uint64_t> value_bytes = {};
-  // A message is selected if its value, or the name or value of a header, has these bytes.
-  std::optional<std::string> contains = {};
-
-  bool filters() const { return key || contains; }
-  bool matches(const LogMessage& message) const;
 };
 
 // What a reader of one stream gets for each piece, also for an empty one, which comes while there is nothing new: programs on
@@ -48,7 +46,12 @@ class StreamText {
   // The stream of a named log begins with a place, and has one in the stead of an empty piece. The id of its events is all that
   // another member needs to go on: the last offset of each part that is read, and the log's id, as in 17,4,-1@7.
   std::string of(const ReadPlace& place);
+  // The text ends before the first message that the search has to decode. The rest then waits for go_on().
   std::string of(const LogMessages& messages);
+  // Returns the messages of which a part waits for go_on(), or null. They have to be finished before anything else is added.
+  const LogMessages* unfinished() const { return unfinished_ ? &*unfinished_ : nullptr; }
+  // Returns the text of further messages. It asks `may_decode` before each one that needs decoding, and stops at the first no.
+  std::string go_on(const MessageSearch::Decode& decode, const std::function<bool()>& may_decode);
   // Returns how many offsets the id of an event has beside its own.
   std::size_t offsets_in_id() const { return as_events_ ? place_.next.size() : 0; }
   // Returns the text that keeps a topic's stream alive while no message is sent.
@@ -60,8 +63,10 @@ class StreamText {
   std::string end_of_search(std::string_view reason) const;
 
  private:
-  // Moves the position past the message, unless the selection has ended, and returns true if the message is sent.
-  bool select(const Stamp& stamp, const LogMessage& message);
+  bool is_beyond_selection(const Stamp& stamp) const;
+  std::size_t position_of(const Stamp& stamp) const { return place_.next.size() == 1 ? 0 : stamp.part; }
+  void move_past(const Stamp& stamp);
+  void add_message(std::string& text, MessageLines& lines, const Stamp& stamp, const LogMessage& message);
   std::string id_line() const;
   std::string blank();
 
@@ -72,6 +77,9 @@ class StreamText {
   bool names_place_;        // in the next piece
   std::size_t blanks_ = 0;  // in front of the next line
   ReadPlace place_;
+  std::optional<LogMessages> unfinished_;
+  // So many messages of `unfinished_` have been dealt with.
+  std::size_t finished_count_ = 0;
 };
 
 // What a browser hears under a name of its own.

@@ -9,10 +9,8 @@ namespace bellwether::http {
 std::shared_ptr<transport::Session> Server::make(transport::Stream stream, transport::Standing standing,
                                                  std::shared_ptr<transport::MemoryBudget> memory) {
   Permission permission(keyring_, standing);
-  auto session = std::make_shared<Session>(std::move(stream), service_, limits_, std::move(memory),
-                                           front_end_, std::move(permission), exposures_);
-  session->set_leader_queries(leader_queries_);
-  return session;
+  return std::make_shared<Session>(std::move(stream), service_, limits_, std::move(memory), front_end_,
+                                   decoding_, leader_queries_, std::move(permission), exposures_);
 }
 
 }  // namespace bellwether::http

@@ -8,6 +8,7 @@
 #include "access/keyring.hpp"
 #include "api/http/exposure_log.hpp"
 #include "api/http/front_end.hpp"
+#include "api/http/schema_decoding.hpp"
 #include "service/leader_queries.hpp"
 #include "service/service.hpp"
 #include "transport/limits.hpp"
@@ -21,11 +22,13 @@ class Server : public transport::SessionMaker {
   explicit Server(service::Service& service, const transport::ConnectionLimits& limits = {},
                   std::shared_ptr<FrontEnd> front_end = nullptr,
                   std::shared_ptr<const access::Keyring> keyring = nullptr,
+                  std::shared_ptr<SchemaDecoding> decoding = std::make_shared<SchemaDecoding>(),
                   std::shared_ptr<service::LeaderQueries> leader_queries = nullptr)
       : service_(service),
         limits_(limits),
         front_end_(std::move(front_end)),
         keyring_(std::move(keyring)),
+        decoding_(std::move(decoding)),
         leader_queries_(std::move(leader_queries)) {}
 
   std::shared_ptr<transport::Session> make(transport::Stream stream, transport::Standing standing,
@@ -36,6 +39,7 @@ class Server : public transport::SessionMaker {
   transport::ConnectionLimits limits_;
   std::shared_ptr<FrontEnd> front_end_;
   std::shared_ptr<const access::Keyring> keyring_;
+  std::shared_ptr<SchemaDecoding> decoding_;
   std::shared_ptr<service::LeaderQueries> leader_queries_;
   std::shared_ptr<ExposureLog> exposures_ = std::make_shared<ExposureLog>();
 };

@@ -55,11 +55,14 @@ void note_probe(service::Service& service, const std::string& ip, const Request&
 
 Session::Session(transport::Stream stream, service::Service& service,
                  const transport::ConnectionLimits& limits, std::shared_ptr<transport::MemoryBudget> memory,
-                 std::shared_ptr<FrontEnd> front_end, Permission permission,
+                 std::shared_ptr<FrontEnd> front_end, std::shared_ptr<SchemaDecoding> decoding,
+                 std::shared_ptr<service::LeaderQueries> leader_queries, Permission permission,
                  std::shared_ptr<ExposureLog> exposures)
     : socket_(std::move(stream)),
       service_(service),
       front_end_(std::move(front_end)),
+      decoding_(std::move(decoding)),
+      leader_queries_(std::move(leader_queries)),
       permission_(std::move(permission)),
       limits_(limits),
       turn_(socket_.get_executor()),

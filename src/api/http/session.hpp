@@ -24,6 +24,7 @@
 #include "api/http/read_deadline.hpp"
 #include "api/http/request_parser.hpp"
 #include "api/http/response.hpp"
+#include "api/http/schema_decoding.hpp"
 #include "base/step_name.hpp"
 #include "service/service.hpp"
 #include "tracing/span.hpp"
@@ -41,10 +42,8 @@ class Session : public transport::Session, private Exchange, public std::enable_
  public:
   Session(transport::Stream stream, service::Service& service, const transport::ConnectionLimits& limits,
           std::shared_ptr<transport::MemoryBudget> memory, std::shared_ptr<FrontEnd> front_end,
+          std::shared_ptr<SchemaDecoding> decoding, std::shared_ptr<service::LeaderQueries> leader_queries,
           Permission permission, std::shared_ptr<ExposureLog> exposures);
-  void set_leader_queries(std::shared_ptr<service::LeaderQueries> queries) {
-    leader_queries_ = std::move(queries);
-  }
   void start() override;
   void close() override;
   void dismiss() override;
@@ -52,6 +51,7 @@ class Session : public transport::Session, private Exchange, public std::enable_
  private:
   service::Service& service() override { return service_; }
   service::LeaderQueries* leader_queries() override { return leader_queries_.get(); }
+  SchemaDecoding& decoding() override { return *decoding_; }
   const std::shared_ptr<const access::Grant>& grant() const override { return permission_.grant(); }
   const std::shared_ptr<const access::Keyring>& keyring() const override { return permission_.keyring(); }
   asio::awaitable<Packet> ask(Question question) override;
@@ -103,7 +103,8 @@ class Session : public transport::Session, private Exchange, public std::enable_
   transport::Stream socket_;
   service::Service& service_;
   const std::shared_ptr<FrontEnd> front_end_;  // or null
-  std::shared_ptr<service::LeaderQueries> leader_queries_;
+  const std::shared_ptr<SchemaDecoding> decoding_;
+  const std::shared_ptr<service::LeaderQueries> leader_queries_;
   Permission permission_;
   std::string client_;  // once it was asked for
   std::string destination_;

@@ -16,14 +16,6 @@
 namespace bellwether::registry {
 namespace {
 
-// A serializer begins each value with a zero byte and the id.
-constexpr std::size_t value_header_bytes = 5;
-
-std::optional<SchemaId> id_of_value(std::string_view value) {
-  if (value.size() < value_header_bytes || value.front() != '\0') return std::nullopt;
-  return keys::last_number(value.substr(0, value_header_bytes));
-}
-
 // Decodes values in their order until a limit is reached. The cache may not hold all schemas of a call, so the parse of a schema
 // is also used for the later values with its id. That work has limits of its own, since it is wasted if the call stops before them.
 class ValueList {
@@ -123,6 +115,11 @@ Checked<Step> decode_values(const Job& job, std::string_view body, bool is_local
 }
 
 }  // namespace
+
+std::optional<SchemaId> id_of_value(std::string_view value) {
+  if (value.size() < value_header_bytes || value.front() != '\0') return std::nullopt;
+  return keys::last_number(value.substr(0, value_header_bytes));
+}
 
 Task decode_task(Call call) {
   return [body = std::move(call.body), is_local = call.parameters.local](const Job& job) {

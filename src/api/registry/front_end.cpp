@@ -1,12 +1,16 @@
 #include "api/registry/front_end.hpp"
 
+#include <functional>
 #include <memory>
+#include <optional>
 #include <utility>
 #include <variant>
 
 #include "api/http/calls.hpp"
 #include "api/registry/responses.hpp"
 #include "api/registry/routes.hpp"
+#include "api/registry/topic_decoder.hpp"
+#include "protocol/error_answer.hpp"
 #include "service/store_service.hpp"
 
 namespace bellwether::registry {
@@ -124,6 +128,27 @@ Subscription FrontEnd::answer(const http::Request& request, asio::any_io_executo
   Task task = read != nullptr ? formatting_task(*read, *std::move(call))
                               : std::get<Route::MakeTask>(route->handler)(*std::move(call));
   return runner_.start(std::move(task), route->may_be_stale, request, std::move(respond));
+}
+
+// The member's own copy suffices: a schema is in the replicated log before any message that a serializer writes with it.
+Subscription FrontEnd::with_decoder(const std::string& topic,
+                                    const std::shared_ptr<const access::Grant>& grant, Work work,
+                                    http::SchemaDecoding::OnDone done) {
+  OnResult respond = [on_done = std::move(done)](const Checked<std::string>& result) {
+    if (result) return on_done(std::nullopt);
+    on_done(refusal(result.error().cause.value_or(ErrorCode::retry), result.error().message));
+  };
+  if (auto allowed = check_permission(grant, Action::read, {}); !allowed)
+    return respond(tl::unexpected(allowed.error())), nullptr;
+  if (service_.store() == nullptr)
+    return respond(reject_as(Code::unavailable, service::not_joined_yet())), nullptr;
+  Task task = [topic, search = std::move(work)](const Job& job) -> Checked<Step> {
+    TopicDecoder decoder(job, topic);
+    search(std::bind_front(&TopicDecoder::json_of, &decoder));
+    return Step{.response = ""};
+  };
+  // The runner needs a request only for its body and for the audit line of a write.
+  return runner_.start(std::move(task), /*may_be_stale=*/true, http::Request(), std::move(respond));
 }
 
 std::string FrontEnd::route_of(const http::Request& request) const {

@@ -6,11 +6,13 @@
 #include <asio/any_io_executor.hpp>
 #include <chrono>
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "api/http/front_end.hpp"
+#include "api/http/schema_decoding.hpp"
 #include "api/registry/limits.hpp"
 #include "api/registry/runner.hpp"
 #include "base/step_name.hpp"
@@ -19,7 +21,7 @@
 
 namespace bellwether::registry {
 
-class FrontEnd : public http::FrontEnd {
+class FrontEnd : public http::FrontEnd, public http::SchemaDecoding {
  public:
   struct Options {
     std::uint64_t store_bytes_max = 0;
@@ -38,6 +40,9 @@ class FrontEnd : public http::FrontEnd {
     return membership_within;
   }
   void reword(const http::Request& request, http::Refusal& refusal) const override;
+
+  Subscription with_decoder(const std::string& topic, const std::shared_ptr<const access::Grant>& grant,
+                            Work work, http::SchemaDecoding::OnDone done) override;
 
  private:
   service::Service& service_;

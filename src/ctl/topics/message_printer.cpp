@@ -19,12 +19,15 @@ template <typename AnyMessages>
 bool MessagePrinter::print_any(const AnyMessages& messages, std::uint64_t count) {
   StampedMessages to_decode;
   for_each_log_message(messages, [&](const Stamp& stamp, const TopicMessage& message) {
+    count -= 1;
+    const MessageSearch::Verdict verdict = search_.judge_stored_bytes(message);
+    if (verdict == MessageSearch::Verdict::differs || is_at_limit()) return;
     if (options_.decodes) {
       to_decode.emplace_back(stamp, message);
-    } else {
+    } else if (verdict == MessageSearch::Verdict::matches) {
       add_message_line(text_, options_, stamp, message);
+      ++printed_;
     }
-    count -= 1;
   });
   if (count != 0) problem_ = "a member sent a body that does not hold its messages";
   if (const Result<void> added = add_decoded(to_decode); !added)
@@ -43,8 +46,8 @@ bool MessagePrinter::print(const LogMessages& messages, std::uint64_t count) {
 Result<void> MessagePrinter::add_decoded(const StampedMessages& messages) {
   std::vector<std::string_view> keys_and_values;
   for (const auto& [stamp, message] : messages) {
-    // Only --json shows keys.
-    keys_and_values.push_back(options_.json ? message.key.value_or("") : "");
+    // Only --json shows keys, and only --key compares them.
+    keys_and_values.push_back(options_.json || options_.searched_key ? message.key.value_or("") : "");
     keys_and_values.push_back(message.value.value_or(""));
   }
   ValueDecoder decoder(decode_call_, std::move(keys_and_values));
@@ -53,8 +56,14 @@ Result<void> MessagePrinter::add_decoded(const StampedMessages& messages) {
     if (!key) return tl::unexpected(key.error());
     const auto value = decoder.next();
     if (!value) return tl::unexpected(value.error());
+    const auto decoded = [&](MessageSearch::Field field, std::string_view /*bytes*/) {
+      const std::string& json = (field == MessageSearch::Field::key ? *key : *value).json;
+      return json.empty() ? std::nullopt : std::optional(json);
+    };
+    if (!search_.matches(message, decoded)) continue;
     add_decoded_line(stamp, message, *key, *value);
-    if (text_.size() >= limits::mib && !flush()) break;
+    ++printed_;
+    if (is_at_limit() || (text_.size() >= limits::mib && !flush())) break;
   }
   return {};
 }

@@ -41,7 +41,7 @@ class TailCommand {
     if (printer_.reader_gone()) return saved ? 0 : 1;
     if (!printer_.problem().empty()) return not_done(printer_.problem());
     if (!end) return not_done(end.error().what);
-    if (options_.limit != printed_) tell_open_transactions();
+    if (!printer_.is_at_limit()) tell_open_transactions();
     return saved ? 0 : 1;
   }
 
@@ -52,10 +52,11 @@ class TailCommand {
   client::TailOptions tail_options() const {
     client::TailOptions tail;
     tail.from = options_.from.value_or(ReadFrom());
-    tail.limit = options_.limit;
+    // The limit of a search counts the matches, which only the printer knows.
+    if (!printer_.searches()) tail.limit = options_.limit;
     tail.follow = options_.follow;
     tail.local = options_.local;
-    tail.details = options_.json;
+    tail.details = options_.json || printer_.searches();
     if (options_.log.is_by_name())
       tail.log = {log_name_in(options_), options_.log.part, options_.from, options_.log.reader,
                   options_.uncommitted};
@@ -65,7 +66,7 @@ class TailCommand {
   client::Tail::Events events() {
     client::Tail::Events events;
     events.on_messages = [this](const Messages& messages) {
-      return printer_.print(messages, messages.count);
+      return printer_.print(messages, messages.count) && !printer_.is_at_limit();
     };
     events.on_log_messages = [this](const LogMessages& messages) { return on_log_messages(messages); };
     events.on_place = [this](const client::LogReading::Passed& passed) {
@@ -89,23 +90,22 @@ class TailCommand {
     std::uint64_t count = 0;
     for (const MessageRun& run : messages.runs) count += run.count;
     if (is_refused_ || !printer_.print(messages, count)) return false;
-    printed_ += count;
     note_position();
-    return true;
+    return !printer_.is_at_limit();
   }
 
   void tell_open_transactions() {
-    if (options_.uncommitted || told_at_ == printed_) return;
+    if (options_.uncommitted || told_at_ == printer_.printed()) return;
     std::istringstream lines(transactions_holding_topic(tail_.members(), options_));
-    for (std::string line; std::getline(lines, line); told_at_ = printed_) warn(line);
+    for (std::string line; std::getline(lines, line); told_at_ = printer_.printed()) warn(line);
   }
 
   // A tail without a terminal asks only at its first silence, so that idle pipelines do not poll the cluster.
   void explain_silence_after(std::chrono::seconds silence) {
     silence_timer_.expires_after(silence);
-    silence_timer_.async_wait([this, before = printed_](asio::error_code error) {
+    silence_timer_.async_wait([this, before = printer_.printed()](asio::error_code error) {
       if (error) return;
-      if (printed_ != before) return explain_silence_after(std::chrono::seconds(1));
+      if (printer_.printed() != before) return explain_silence_after(std::chrono::seconds(1));
       tell_open_transactions();
       if (::isatty(STDERR_FILENO) == 1) explain_silence_after(std::chrono::seconds(3));
     });
@@ -166,7 +166,6 @@ class TailCommand {
   client::OffsetCommits commits_;
   client::OffsetCommits::Offsets unsaved_;
   client::Tail tail_;
-  std::uint64_t printed_ = 0;
   // So many messages had been printed when an open transaction was last reported.
   std::optional<std::uint64_t> told_at_;
   bool is_save_due_ = false;

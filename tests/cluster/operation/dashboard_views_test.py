@@ -407,7 +407,7 @@ class DashboardViews(dashboard_test.InBrowser):
         page.fill(contains="red pin")
         page.click("Show")
         self.see_matches(["a red pin", "tagged"])
-        self.assertRegex(page.rows("Messages")[0][2], "^2020-06-1")
+        self.assertRegex(page.rows("Messages")[0][2], "producer: 2020-06-1")
         self.check_view("search")
         page.click("Send a message")
         page.value("document.querySelector('[name=tombstone]').click()")

@@ -55,8 +55,8 @@ class DashboardSchemas(dashboard_test.InBrowser):
         keys, values = zip(*(row[3:] for row in page.rows("Messages")))
         self.assertEqual(('"ann"', "hex 00 00 00 00 00 00 00 00", "bob"), (keys[0], keys[3], keys[5]))
         self.assertIn("<img src=x", values[1])
-        self.assertRegex(values[2], r'^\{"id":9007199254740993,.*…$')
-        self.assertEqual(("hex 00 00 00 00 4d 61 62", "plain"), (values[3], values[5]))
+        self.assertRegex(values[2], r'^decoded \{"id":9007199254740993,.*…$')
+        self.assertEqual(("not decoded hex 00 00 00 00 4d 61 62", "not decoded plain"), (values[3], values[5]))
         self.assertRegex(values[4], "^not decoded hex 00 ")
         for offset, words in ((1, "<script>"), (2, 'the end"'), (3, "Not decoded: "), (4, "Not decoded: ")):
             page.click(str(offset))
@@ -87,7 +87,8 @@ class DashboardSchemas(dashboard_test.InBrowser):
         good, bad = framed(schema_id, avro_bytes(b"ab")), framed(schema_id, b"\xff\xff\xff")
         produce(self.leader, "counts", (good, good), (bad, bad))
         page = self.show("counts?from=0&open=0", ".details", "needs the subject counts-key")
-        self.assertEqual([[f"hex {good.hex(' ')}", '"ab"'], [f"hex {bad.hex(' ')}", f"not decoded hex {bad.hex(' ')}"]],
+        self.assertEqual([[f"hex {good.hex(' ')}", 'decoded "ab"'],
+                          [f"hex {bad.hex(' ')}", f"not decoded hex {bad.hex(' ')}"]],
                          [row[3:] for row in page.rows("Messages") if len(row) > 1])
 
     def test_shows_bytes_until_a_slow_member_has_decoded_one_value_per_call(self) -> None:
@@ -101,7 +102,7 @@ class DashboardSchemas(dashboard_test.InBrowser):
         page = self.show("slow?from=0&open=1", ".details", "0000  00 ")
         page.value("release()")
         self.see(page, ".details", '"note": "note 1"')
-        self.assertEqual([f'{PAYMENT_START}"note {n}"}}' for n in range(3)],
+        self.assertEqual([f'decoded {PAYMENT_START}"note {n}"}}' for n in range(3)],
                          [row[4] for row in page.rows("Messages") if len(row) > 1])
         self.assertEqual(3, page.value("calls"))
 

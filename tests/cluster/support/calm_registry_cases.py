@@ -1,10 +1,16 @@
 """The schema registry's calls at their limits, for calm_test.py (docs/internals/schema-registry.md, SR12 and SR13)."""
+import functools
+import itertools
 import json
 from typing import Any
+from urllib.parse import quote
 
 from calm_cases import BODY_BYTES, GZIP, MIB, SCALE, case, unique
 from full_store import FullStore, b64
+from orders import FIRST_ID, FORMATS, Orders
+from registry_calls import framed, schema_request, zigzag
 
+SEARCHED_ORDERS = int(100_000 * min(SCALE, 1))
 VERSIONS = int(1_000 * min(SCALE, 1))
 LONGEST_SUBJECT = "s" * 512
 
@@ -87,6 +93,43 @@ def largest_decoded_values(store: FullStore) -> None:
         results = json.loads(store.call("POST", "/v1/decode", {"values": values}))["results"]
         assert results and not any("error" in result for result in results), results[0].get("error")
     remove(store, "/subjects/decoded")
+
+
+def search(store: FullStore, topic: str, query: str) -> list[int]:
+    """Returns the offsets that a search of the whole topic finds."""
+    offsets, last = [], {"next": [0], "end": "scan-limit"}
+    while last["end"] == "scan-limit":
+        path = f"/v1/topics/{topic}/messages?offset={last['next'][0]}&{query}"
+        *found, last = map(json.loads, store.call("GET", path).splitlines())
+        offsets += [line["offset"] for line in found]
+    return offsets
+
+
+@case("GET /v1/logs/*/messages")
+def searches_that_decode(store: FullStore) -> None:
+    """A put waits only for the I/O thread. The last topic has few bytes and much JSON, so its size tells nothing."""
+    def register_schema(subject: str, schema: Any, format: str) -> int:
+        return register(store, subject, schema_request(schema, format))
+
+    def fill(messages: list[tuple[bytes, bytes]]) -> None:
+        for batch in itertools.batched(messages, 25_000, strict=False):
+            lines = (f'{{"key_base64":"{b64(key)}","base64":"{b64(value)}"}}' for key, value in batch)
+            store.call("POST", "/v1/topics/searched/records?partition=0", "\n".join(lines).encode())
+    last = SEARCHED_ORDERS - 1
+    for format in FORMATS:
+        orders = Orders.register(register_schema, "searched", format)
+        fill(orders.messages(SEARCHED_ORDERS, last))
+        order_id = FIRST_ID + last
+        queries = (f"contains={order_id}", "contains=REFUNDED", f"key={quote(orders.shown_key(order_id))}")
+        assert store.each(functools.partial(search, store, "searched"), queries) == [[last]] * 3
+        store.call("DELETE", "/v1/topics/searched")
+        for subject in ("searched-key", "searched-value"):
+            remove(store, f"/subjects/{subject}")
+    nulls = register_schema("searched-value", {"type": "array", "items": "null"}, "AVRO")
+    fill([(b"k", framed(nulls, zigzag(150_000) + b"\0"))] * 100)
+    assert search(store, "searched", "contains=absent") == []
+    store.call("DELETE", "/v1/topics/searched")
+    remove(store, "/subjects/searched-value")
 
 
 @case("GET /schemas/types", "GET /contexts", "GET /associations/", "GET /config", "PUT /config", "DELETE /config",

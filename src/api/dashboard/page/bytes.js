@@ -1,10 +1,13 @@
 // Shows users' bytes as indented JSON, text or hex, and reads them back from a field.
 import { html, setText } from "./dom.js";
 import { choice } from "./forms.js";
+import { coloured, indented, isJson } from "./json_text.js";
 import { badge, button, quiet } from "./widgets.js";
 import { size, visible } from "./words.js";
 
-const shownBytesMax = 64 * 1024, excerptLengthMax = 200, indentMax = 32, bytesPerLine = 16, carriageReturn = 13;
+const shownBytesMax = 64 * 1024, excerptLengthMax = 200, bytesPerLine = 16, carriageReturn = 13;
+// A decoded value has at most this much JSON, so it is always shown whole.
+const shownJsonMax = 1024 * 1024;
 
 export const fromText = (text) => new TextEncoder().encode(text);
 export const toBase64 = (bytes) => btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(""));
@@ -61,23 +64,10 @@ function hexDump(bytes) {
   }).join("\n");
 }
 
-// Returns null if the text is not JSON. The tokens are kept as written, because parsing would round 64-bit numbers.
-function indented(text) {
-  try {
-    JSON.parse(text);
-  } catch {
-    return null;
-  }
-  let depth = 0;
-  const newLine = (step) => `\n${"  ".repeat(Math.min(depth += step, indentMax))}`;
-  return text.match(/"(?:[^"\\]|\\.)*"|\{\}|\[\]|[\w.+-]+|\S/g).map((token, i, tokens) => {
-    if (token === "{" || token === "[") return token + newLine(1);
-    if (token === "}" || token === "]") return newLine(-1) + token;
-    if (token === ",") return token + newLine(0);
-    if (token === ":") return ": ";
-    return html("span", { class: `json-${tokens[i + 1] === ":" ? "name" : token[0] === '"' ? "string" : "literal"}` }, visible(token));
-  });
-}
+// Colours need an element for each token, which is too slow for a long text. So is the layout of all its lines, which the
+// browser therefore gets in blocks, of which it lays out only the visible ones.
+export const showJson = (json) => (json.length <= shownBytesMax ? coloured(json)
+  : visible(json).match(/(?:[^\n]+\n?){1,500}/g).map((lines) => html("span", { class: "json-block" }, lines)));
 
 // Returns the beginning of the bytes, for one line of a table.
 export function excerpt(bytes) {
@@ -89,9 +79,9 @@ export function excerpt(bytes) {
 export function showBytes(bytes, asHex = false) {
   if (!bytes?.length) return quiet(bytes === null ? "null" : "empty");
   const text = asHex ? null : toText(bytes);
-  const start = text?.slice(0, shownBytesMax);
-  return [html("pre", { class: text === null && "hex" }, text === null ? hexDump(bytes.subarray(0, shownBytesMax)) : indented(start) ?? visible(start)),
-    (text ?? bytes).length > shownBytesMax && quiet(`This is only the beginning of ${size(bytes.length)}.`)];
+  const asJson = text !== null && isJson(text), lengthMax = asJson ? shownJsonMax : shownBytesMax, start = text?.slice(0, lengthMax);
+  return [html("pre", { class: text === null && "hex" }, text === null ? hexDump(bytes.subarray(0, lengthMax)) : asJson ? showJson(indented(start)) : visible(start)),
+    (text ?? bytes).length > lengthMax && quiet(`This is only the beginning of ${size(bytes.length)}.`)];
 }
 
 export const downloadButton = (bytes, name) => button("Download", () => {

@@ -1,13 +1,15 @@
 // The table of messages. A row opens to show the whole message.
 import { downloadButton, excerpt, showBytes } from "./bytes.js";
 import { html, patch } from "./dom.js";
-import { bytesOf, contentExcerpt, showContent, undecodedMark } from "./message_content.js";
+import { bytesOf, contentExcerpt, decodingMark, showContent } from "./message_content.js";
 import { readWhole } from "./message_pages.js";
 import { bar, button, entry, link, quiet, table, warning } from "./widgets.js";
 import { count, dateAndClock, size } from "./words.js";
 
 const headersMax = 200;
-const columns = [{ title: "Offset" }, { title: "Partition" }, { title: "Timestamp" }, { title: "Key" }, { title: "Value" }];
+// A row also shows the producer's timestamp if that is further than this from the append time.
+const ownTimeDistanceMs = 60_000;
+const columns = [{ title: "Offset" }, { title: "Partition" }, { title: "Appended" }, { title: "Key" }, { title: "Value" }];
 
 function showDetails(cell, topic, message, asHex) {
   const { partition, offset, time, own_time, headers = [], keyContent, valueContent } = message, value = valueContent.bytes;
@@ -24,14 +26,18 @@ function showDetails(cell, topic, message, asHex) {
     link("topics", topic.name, { partition, from: offset, open: offset }, "Link to this message")));
 }
 
+// The append time comes first, because that is what the field for the start takes.
+const timesOf = ({ time, own_time = time }) => [dateAndClock(time),
+  Math.abs(new Date(own_time) - new Date(time)) > ownTimeDistanceMs && html("p", { class: "legend own-time" }, `producer: ${dateAndClock(own_time)}`)];
+
 function rowOf(topic, message) {
   const opener = button(`${message.offset}`, null, { class: "plain", "aria-expanded": "false" });
   const keyCell = html("td", { class: "excerpt" }), valueCell = html("td", { class: "excerpt" });
   const row = html("tr", { class: "message", onclick }, html("td", {}, opener), html("td", {}, message.partition),
-    html("td", { class: "quiet" }, dateAndClock(message.own_time ?? message.time)), keyCell, valueCell);
+    html("td", { class: "quiet" }, timesOf(message)), keyCell, valueCell);
   function showExcerpts() {
     patch(keyCell, contentExcerpt(message.keyContent));
-    patch(valueCell, undecodedMark(message.valueContent), contentExcerpt(message.valueContent));
+    patch(valueCell, decodingMark(topic, message.valueContent), contentExcerpt(message.valueContent));
   }
   showExcerpts();
   message.whenDecoded?.then(showExcerpts);

@@ -3,8 +3,9 @@
 const minuteMs = 60_000;
 
 // The page shows times of this browser's zone, so a time without a zone is one of these. The call would take it for UTC.
+// Returns null for 25:99 or February 31, which a Date would carry over into another day.
 function timeOf(text, now) {
-  const clock = text.match(/^(\d{1,2}):(\d{2})(?::(\d{2}))?$/);
+  const clock = text.match(/^([01]?\d|2[0-3]):([0-5]\d)(?::([0-5]\d))?$/);
   if (clock) {
     const time = new Date(now);
     time.setHours(Number(clock[1]), Number(clock[2]), Number(clock[3] ?? 0), 0);
@@ -13,7 +14,7 @@ function timeOf(text, now) {
     return time;
   }
   const date = text.match(/^(\d{4}-\d{2}-\d{2})(?:[ T](\d{2}:\d{2}.*))?$/i);
-  return date ? new Date(`${date[1]}T${date[2] ?? "00:00"}`) : null;
+  return date && new Date(date[1]).toJSON()?.startsWith(date[1]) ? new Date(`${date[1]}T${date[2] ?? "00:00"}`) : null;
 }
 
 // "1000", "-50" and "earliest" are offsets, and so is "1,000", as the page writes it. Everything else is a time: "10m", "10:30",

@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <string>
 #include <vector>
 
@@ -100,6 +101,28 @@ TEST(LogLines, ShowThatTheyLiveByBlanksButDoNotBeginWithOne) {
   StreamText text(false, {});
   EXPECT_EQ(text.of(ReadPlace{TopicId{7}, {0}}), "");
   EXPECT_EQ(text.of(ReadPlace{TopicId{7}, {0}}), " ");
+}
+
+TEST(Search, StopsBeforeAMessageThatItMayNotDecodeYetAndGoesOnThere) {
+  const Bytes encoded = with_length(std::string_view("\0\0\0\0\7", 5));
+  const Bytes plain = with_length("wanted");
+  const auto decode = [](MessageSearch::Field, std::string_view) { return "\"wanted\""; };
+  StreamText text(false, {}, {.search = MessageSearch(std::nullopt, "wanted")});
+  text.of(ReadPlace{TopicId{7}, {0}});
+  EXPECT_EQ(std::ranges::count(text.of(LogMessages{{{0, 0, 4, 0}}, {plain, encoded, plain, encoded}}), '\n'),
+            1);
+  EXPECT_THAT(text.place().next, ElementsAre(1));
+
+  int allowed = 1;
+  const auto may_decode = [&allowed] { return allowed-- > 0; };
+  EXPECT_EQ(std::ranges::count(text.go_on(decode, may_decode), '\n'), 2);
+  EXPECT_THAT(text.place().next, ElementsAre(3));
+  ASSERT_NE(text.unfinished(), nullptr);
+
+  allowed = 1;
+  EXPECT_THAT(text.go_on(decode, may_decode), StartsWith("{\"partition\":0,\"offset\":3,"));
+  EXPECT_EQ(text.scanned(), 4U);
+  EXPECT_EQ(text.unfinished(), nullptr);
 }
 
 TEST(LogAppend, GivesEachLineTheKeyAndLeavesAMessageWithoutOnePlain) {

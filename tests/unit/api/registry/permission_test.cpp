@@ -19,6 +19,20 @@ TEST_F(Permissions, APermissionForAnyTopicReadsEverySchema) {
   }
 }
 
+TEST_F(Permissions, ASearchDecodesOnlyWithThePermissionToDecode) {
+  for (const std::string permissions : {"view=orders", "put services backup"}) {
+    use_token(permissions);
+    bool has_run = false;
+    std::optional<ErrorAnswer> refused;
+    const Subscription search = front_end->with_decoder(
+        "orders", grant, [&](const MessageSearch::Decode&) { has_run = true; },
+        [&](std::optional<ErrorAnswer> error) { refused = std::move(error); });
+    settle();
+    EXPECT_EQ(has_run, permissions == "view=orders");
+    EXPECT_EQ(refused.has_value(), !has_run);
+  }
+}
+
 TEST_F(Permissions, ListsOmitTheSubjectsOfOtherTopics) {
   std::string by_id;
   for (const char* subject : {"payroll-value", "orders-eu-key", "shop.Order", "pay-roll.proto"})
