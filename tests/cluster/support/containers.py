@@ -106,8 +106,11 @@ class Builder:
         base = self.buildah("from", "scratch")
         root = self.buildah("mount", base)
         output_of("tar", "--extract", "--file", cached_base(), "--directory", root)
+        # The programs look in their own folder first, so the compiler's libstdc++ wins over Debian's older one there.
+        own = pathlib.Path(root, "usr/libexec/bellwether")
+        own.mkdir(parents=True)
         for library in libraries:
-            shutil.copy(library, f"{root}/usr/lib")
+            shutil.copy(library, own if "libstdc++" in library else f"{root}/usr/lib")
         # Debian's official image has these settings, too.
         pathlib.Path(root, "etc/dpkg/dpkg.cfg.d/no-sync").write_text("force-unsafe-io\n")
         self.buildah("config", "--cmd", "bash", "--env",
