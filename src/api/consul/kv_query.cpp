@@ -69,8 +69,9 @@ std::variant<KvQuery, http::Response> read_kv_query(std::string_view path, std::
   KvQuery read;
   read.waiting = std::get<Waiting>(waiting);
   read.key = percent_decoded(path.substr(path_of_keys.size()));
+  // Consul lacks this parameter. It carries a key with `..` or `//`, which browsers and proxies resolve in a path.
+  if (read.key.empty()) read.key = parameter(query, "key");
   read.encoded = is_set("encoded");
-  if (read.encoded) read.key = percent_decoded(read.key);
   if (is_own_key(read.key)) return refuse(400, "a key cannot begin with a zero byte");
   read.recurse = is_set("recurse");
   read.keys = is_set("keys");

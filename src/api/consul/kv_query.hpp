@@ -29,8 +29,7 @@ struct KvQuery {
   bool recurse = false;
   bool keys = false;
   std::string separator;
-  // Consul lacks this parameter. The key in the path is percent-encoded twice, because browsers and proxies resolve `..`
-  // and `//` there. The names of `keys` are encoded once, because JSON cannot hold those that are not UTF-8.
+  // Consul lacks this parameter. The names of `keys` are percent-encoded, because JSON cannot hold those that are not UTF-8.
   bool encoded = false;
   bool lines = false;  // each key as a line for people
   bool raw = false;

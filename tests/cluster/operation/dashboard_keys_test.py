@@ -85,7 +85,7 @@ class DashboardKeys(PageTest):
 
     def test_opens_edits_and_deletes_keys_of_any_name_below_a_path(self) -> None:
         names = {b"\xff\xe2\x82\xac/\xc3": ("\\xff€/", "\\xc3"), b"..": ("..",), b"a/../b": ("a/", "../", "b"),
-                 b"c//%41": ("c/", "/", "%41")}
+                 b"c//%41": ("c/", "/", "%41"), b"50%25 a+b": ("50%25 a+b",), b"/d+&e": ("/", "d+&e")}
         for key in (*names, b"b"):
             self.etcd("kv/put", key=b64(key), value=b64(b"old"))
         page = self.show_below_a_path(self.leader, "keys")
@@ -106,6 +106,11 @@ class DashboardKeys(PageTest):
         self.assertEqual(b64(b"old"), self.value_of(b"b"))
         page.go("#/groups/..")
         self.see(page, "#problem", 'A browser cannot request the name ".."')
+
+    def test_shows_a_key_through_a_proxy_that_allows_only_reading(self) -> None:
+        self.call("PUT", "/v1/kv/colour", b"blue")
+        page = self.show_below_a_path(self.leader, "keys/colour", "limit_except GET { deny all; }")
+        self.see(page, "#view pre", "blue")
 
     def test_large_text_does_not_break_the_brand(self) -> None:
         page = self.open(self.leader)

@@ -20,11 +20,11 @@ class PageTest(dashboard_test.InBrowser):
         self.open(node).go(f"#/{view}")
         return self.page
 
-    def show_below_a_path(self, node: Node, view: str) -> Page:
+    def show_below_a_path(self, node: Node, view: str, directives: str = "") -> Page:
         if not proxy_test.NGINX:
             self.skipTest("there is no nginx here: apt-get install nginx-light")
         port = proxy_test.start_nginx(self, f"location /bellwether/ {{ proxy_pass http://{node.address}/; "
-                                            "proxy_set_header Host $http_host; }")
+                                            f"proxy_set_header Host $http_host; {directives} }}")
         self.addCleanup(self.page.open, "about:blank")
         self.page.open(f"http://127.0.0.1:{port}/bellwether/#/{view}")
         return self.page

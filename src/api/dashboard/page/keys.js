@@ -12,12 +12,8 @@ import { count, duration, plural, size, visible } from "./words.js";
 
 const heldMax = 100;
 
-// Browsers and proxies resolve `..` and `//` in a path, even if they are percent-encoded. With `encoded`, the member decodes twice.
-function keyTarget(key, query) {
-  const escaped = /(^|\/)(\.?\.?\/|\.\.?$)/.test(key) ? /[%./]/g : /%/g;
-  const once = key.replace(escaped, (character) => `%${character.charCodeAt(0).toString(16)}`);
-  return withQuery(path`/v1/kv/${once}`, { ...query, encoded: true });
-}
+// Browsers and proxies resolve `..` and `//` in a path, even if they are percent-encoded, so such a key goes in the query.
+const keyTarget = (key, query) => (/(^|\/)(\.?\.?\/|\.\.?$)/.test(key) ? withQuery("/v1/kv/", { ...query, key }) : withQuery(path`/v1/kv/${key}`, query));
 
 const folderOf = (key) => key.slice(0, key.lastIndexOf("/") + 1);
 
@@ -91,7 +87,7 @@ async function entriesUnder(prefix) {
     return readable.map((key) => ({ key, isPrefix: true }));
   }
   try {
-    const keys = await get(keyTarget(prefix, { keys: true, separator: "/", stale: ifLeaderless() }));
+    const keys = await get(keyTarget(prefix, { keys: true, encoded: true, separator: "/", stale: ifLeaderless() }));
     return keys.map(decodeName).map((key) => ({ key, isPrefix: key.endsWith("/") && key !== prefix }));
   } catch (error) {
     if (error.status === 404) return [];
@@ -139,8 +135,14 @@ export function keysView({ query: { prefix = "" } }) {
 
 // Only etcd's API shows a key's lease. Returns its id as a decimal string, or undefined.
 async function leaseOf(key) {
-  const { kvs } = await call("POST", "/v3/kv/range", { key: toBase64(bytesOfName(key)), keys_only: true, serializable: true });
-  return kvs?.[0].lease;
+  try {
+    const { kvs } = await call("POST", "/v3/kv/range", { key: toBase64(bytesOfName(key)), keys_only: true, serializable: true });
+    return kvs?.[0].lease;
+  } catch (error) {
+    // A proxy may let only GET or only /v1 through, and the key is still worth showing.
+    if ([403, 404, 405].includes(error.status)) return undefined;
+    throw error;
+  }
 }
 
 export function keyView({ name: key }) {
