@@ -174,6 +174,25 @@ class QueueRestored(BusyQueueTest, BackupTest):
         self.restore("--skip-offsets", "clock")
         self.check_after_the_gap(worker)
 
+    def test_a_fetch_that_waits_while_its_member_is_told_to_rejoin_gets_no_job(self) -> None:
+        """franz-go would discard the job, which would then wait for its lock to expire (QU9)."""
+        node = self.cluster.add_node()
+        worker = self.create_queue()
+        self.produce(b"first")
+        self.back_up()
+        node.kill()
+        node.id = None
+        self.restore()
+        worker.disconnect()
+        [first] = until(worker.fetch, "the forgotten member has a job")
+        # The acknowledgement shows when the fetch has arrived.
+        worker.begin_to_fetch(max_wait_ms=FOR_EVER_MS, topics=acknowledgements([first]))
+        until(lambda: self.described("lag") == 0, "the job is done")
+        self.assertEqual(UNKNOWN_MEMBER_ID, self.worker().heartbeat(**worker.name, generation=worker.generation))
+        self.produce(b"new")
+        self.assertEqual([], jobs_in(worker.receive()))
+        self.assertEqual({b"new": 1}, attempts_of(worker.take(1)))
+
     def test_a_forced_recovery_keeps_the_window(self) -> None:
         self.cluster.flags = STEADY
         leader, survivor = self.cluster.start(2)

@@ -145,7 +145,7 @@ class ShareFetch final : public ShareCall {
       client.on_closed = std::bind_front(&close_share_sessions, all_.runtime);
     }
     enter(group, (*session)->owner);
-    session_ = (*session)->lifetime.watch();
+    session_ = (*session)->fetches.watch();
     if (request_.is_renew_ack) keep_connection(group);
     lock_ms_ = group.settings().lock_ms;
 

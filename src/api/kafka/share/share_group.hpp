@@ -26,6 +26,8 @@ class ShareGroup final : public CoordinatedGroup {
     return members_.prepare(request, *queue_, first);
   }
   void heartbeat(const ShareHeartbeatRequest& request, ShareMembers::Respond respond) {
+    // After such a refusal, franz-go discards the records of a fetch that it has already sent (QU9).
+    if (members_.refuses(request)) sessions_.abandon_fetches(request.member_id);
     members_.heartbeat(request, *queue_, std::move(respond));
   }
   void add_topic(const std::string& name, const std::map<PartitionId, Offset>& starts_by_time,

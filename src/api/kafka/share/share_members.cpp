@@ -37,16 +37,19 @@ ConsumerHeartbeatResponse ShareMembers::check_sender(const ShareHeartbeatRequest
   return {Code::fenced_member_epoch, "the member has to rejoin"};
 }
 
+bool ShareMembers::refuses(const ShareHeartbeatRequest& request) const {
+  const auto found = members_.find(request.member_id);
+  const MemberRecord* known = found == members_.end() ? nullptr : found->second.record.get();
+  return check_sender(request, known).error_code != Code::none;
+}
+
 std::size_t ShareMembers::prepare(const ShareHeartbeatRequest& request, const ShareQueue& queue,
                                   std::size_t first) {
   constexpr std::size_t partitions_max = 250;
   constexpr std::size_t partitions_per_name = 16;
   if (!request.subscribed_topic_names) return 0;
   const auto& names = *request.subscribed_topic_names;
-  const auto found = members_.find(request.member_id);
-  const Code code =
-      check_sender(request, found == members_.end() ? nullptr : found->second.record.get()).error_code;
-  if (code != Code::none || request.member_epoch < 0 ||
+  if (refuses(request) || request.member_epoch < 0 ||
       topics_.size() + names.size() > limits::share_topic_names_max)
     return names.size();
   const TopicTablePtr table = environment_.topics();

@@ -24,6 +24,8 @@ class ShareMembers {
   ShareMembers(GroupEnvironment& environment, const ShareSettings& settings,
                const state::GroupAssignment* stored);
 
+  // Returns whether the sender is unknown or fenced, or cannot join a full group.
+  bool refuses(const ShareHeartbeatRequest& request) const;
   // Does a bounded part of what heartbeat() would do for the request's names from `first` on (CA1). Returns the position
   // of the first name that is left.
   std::size_t prepare(const ShareHeartbeatRequest& request, const ShareQueue& queue, std::size_t first);

@@ -62,8 +62,13 @@ tl::expected<const ShareSession*, Code> ShareSessions::enter(const ShareRequest&
   if (opens) {
     session.connection = connection;
     session.lifetime = {};
+    session.fetches = {};
   }
   return &session;
+}
+
+void ShareSessions::abandon_fetches(std::string_view member_id) {
+  if (const auto found = sessions_.find(member_id); found != sessions_.end()) found->second.fetches = {};
 }
 
 LockOwner ShareSessions::close(std::string_view member_id) {

@@ -23,8 +23,10 @@ struct ShareSession {
   std::int32_t next_epoch = 0;
   // The partitions are sorted.
   std::vector<NamedPartition> partitions;
-  // This lifetime also ends when the session is replaced, after which its fetches get no records.
+  // This lifetime also ends when the session is replaced.
   Lifetime lifetime;
+  // A fetch gets no records once this lifetime has ended.
+  Lifetime fetches;
 };
 
 class ShareSessions {
@@ -36,6 +38,8 @@ class ShareSessions {
 
   // Opens or advances the request's session. After an error nothing has changed.
   tl::expected<const ShareSession*, Code> enter(const ShareRequest& request, const void* connection);
+  // A fetch of the member that is waiting now will get no records.
+  void abandon_fetches(std::string_view member_id);
   // The session must exist. The caller releases the locks of the returned owner.
   LockOwner close(std::string_view member_id);
   std::vector<std::string> opened_by(const void* connection) const;
