@@ -21,7 +21,8 @@ namespace {
 
 using Clock = std::chrono::steady_clock;
 
-constexpr unsigned run_seconds_max = 60;  // they take milliseconds
+// Most runs take milliseconds, but seed 491 of `graph` needs about a minute on a slow processor.
+constexpr unsigned run_seconds_max = 300;
 constexpr auto look_every = std::chrono::milliseconds(50);
 
 class Runner {
