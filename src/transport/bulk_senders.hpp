@@ -23,7 +23,7 @@ class BulkSenders : public asio::execution_context::service {
  public:
   // A write of a client's socket is large from this size on. Every write of a member link counts.
   static constexpr std::size_t write_bytes_min = std::size_t{16} * 1024;
-  // Looking at so many sockets takes about a millisecond. Member links are listed beyond this number.
+  // Looking at so many sockets takes a few milliseconds. Member links are listed beyond this number.
   static constexpr std::size_t clients_max = 1'024;
 
   using key_type = BulkSenders;

@@ -1,6 +1,7 @@
 #include "node/links/uplink.hpp"
 
 #include <algorithm>
+#include <asio/post.hpp>
 #include <map>
 #include <utility>
 
@@ -10,6 +11,8 @@ namespace bellwether::node {
 namespace {
 
 constexpr std::chrono::milliseconds uplink_looks_every{100};
+// Each socket costs system calls, and a thousand of them would hold up the I/O thread (CA1).
+constexpr std::size_t sockets_per_step = 128;
 // A client that stays below this rate for this time is no longer watched or limited.
 constexpr std::uint64_t quiet_client_rate = UplinkShare::client_rate_min / 2;
 constexpr std::chrono::seconds quiet_client_after{2};
@@ -32,13 +35,43 @@ std::string link_address(const asio::ip::tcp::socket& socket) {
 
 Uplink::Uplink(asio::io_context& io, NodeId self, const replication::Replica& replica, const Peers& peers,
                std::function<void(UplinkFacts)> on_facts, std::string spread_consumers)
-    : self_(self),
+    : io_(io),
+      self_(self),
       replica_(replica),
       peers_(peers),
       on_facts_(std::move(on_facts)),
       spread_consumers_(std::move(spread_consumers)),
       senders_(asio::use_service<transport::BulkSenders>(static_cast<asio::execution_context&>(io))),
-      ticker_(io, uplink_looks_every, [this] { look(); }) {}
+      ticker_(io, uplink_looks_every, [this] { begin_reading(); }) {}
+
+void Uplink::begin_reading() {
+  if (std::exchange(is_reading_, true)) return;
+  newcomers_ = std::exchange(senders_.newly_listed, {});
+  read_sockets(0);
+}
+
+// Reads the watched sockets from the position `first` on, and then the newcomers. After the last one it calls look().
+void Uplink::read_sockets(std::size_t first) {
+  const Time now = Time::clock::now();
+  for (const std::size_t end = first + sockets_per_step; first < end; ++first) {
+    if (first < watched_.size()) {
+      Watched& watched = watched_[first];
+      const auto sender = watched.sender.lock();
+      if (!sender) continue;
+      watched.before = std::exchange(watched.latest, {transport::send_state(*sender->socket), now});
+      // The kernel forgets the shortest round trip after minutes of a full queue.
+      auto& least_round_trip = watched.latest.state.least_round_trip;
+      least_round_trip = std::min(least_round_trip, watched.before.state.least_round_trip);
+    } else if (!newcomers_.empty()) {
+      if (const auto sender = newcomers_.back().lock()) watch(sender, now);
+      newcomers_.pop_back();
+    } else {
+      is_reading_ = false;
+      return look();
+    }
+  }
+  asio::post(io_, lifetime_.guard([this, first] { read_sockets(first); }));
+}
 
 void Uplink::look() {
   const Time now = Time::clock::now();
@@ -52,7 +85,6 @@ void Uplink::look() {
   } else if (awaited_ != nobody && replica_.leader() != awaited_) {
     limited_for_ = awaited_;
   }
-  watch_newly_listed(now);
   for (Watched& watched : watched_) {
     const auto sender = watched.sender.lock();
     if (sender->is_member_link) continue;
@@ -64,16 +96,14 @@ void Uplink::look() {
 }
 
 UplinkShare::Sample Uplink::measure(Time now, UplinkLoad::Sample& load) {
-  const std::chrono::duration<double> elapsed = now - std::exchange(looked_at_, now);
   UplinkShare::Sample sample;
   std::set<std::string> waiting_links;
   std::set<asio::ip::address> waiting_hosts;
   for (Watched& watched : watched_) {
     const auto sender = watched.sender.lock();
-    const transport::SendState state = transport::send_state(*sender->socket);
-    const transport::SendState before = std::exchange(watched.state, state);
-    // The kernel forgets the shortest round trip after minutes of a full queue.
-    watched.state.least_round_trip = std::min(state.least_round_trip, before.least_round_trip);
+    const transport::SendState& state = watched.latest.state;
+    const transport::SendState& before = watched.before.state;
+    const std::chrono::duration<double> elapsed = watched.latest.at - watched.before.at;
     const bool waits_now =
         state.has_backlog && state.waited_for_receiver - before.waited_for_receiver < elapsed / 2;
     const bool is_waiting = before.has_backlog && waits_now;
@@ -105,7 +135,7 @@ std::chrono::microseconds Uplink::distance_of(NodeId member) const {
   for (const Watched& watched : watched_) {
     const auto sender = watched.sender.lock();
     if (sender->is_member_link && link_address(*sender->socket) == peers_.reached_at(member))
-      least = std::min(least, watched.state.least_round_trip);
+      least = std::min(least, watched.latest.state.least_round_trip);
   }
   return least;
 }
@@ -159,17 +189,14 @@ NodeId Uplink::awaited_voter(const std::set<std::string>& waiting_links) const {
   return !leader || served < members.majority() ? awaited : nobody;
 }
 
-void Uplink::watch_newly_listed(Time now) {
-  for (const auto& listed : std::exchange(senders_.newly_listed, {})) {
-    const auto sender = listed.lock();
-    if (!sender) continue;
-    sender->is_listed = sender->is_member_link || watched_.size() < transport::BulkSenders::clients_max;
-    if (!sender->is_listed) continue;
-    std::error_code unknown;
-    watched_.push_back({sender, transport::send_state(*sender->socket), now,
-                        sender->socket->remote_endpoint(unknown).address(),
-                        transport::is_local(*sender->socket)});
-  }
+// A newcomer's two readings are the same, so it shows no rate and no wait until the next look.
+void Uplink::watch(const std::shared_ptr<transport::BulkSender>& sender, Time now) {
+  sender->is_listed = sender->is_member_link || watched_.size() < transport::BulkSenders::clients_max;
+  if (!sender->is_listed) return;
+  const Reading reading{transport::send_state(*sender->socket), now};
+  std::error_code unknown;
+  watched_.push_back({sender, reading, reading, now, sender->socket->remote_endpoint(unknown).address(),
+                      transport::is_local(*sender->socket)});
 }
 
 }  // namespace bellwether::node

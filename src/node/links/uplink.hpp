@@ -12,6 +12,7 @@
 #include <string>
 #include <vector>
 
+#include "base/lifetime.hpp"
 #include "node/links/peers.hpp"
 #include "node/links/uplink_facts.hpp"
 #include "node/links/uplink_load.hpp"
@@ -41,9 +42,14 @@ class Uplink {
 
  private:
   using Time = UplinkShare::Time;
+  struct Reading {
+    transport::SendState state;
+    Time at;
+  };
   struct Watched {
     std::weak_ptr<transport::BulkSender> sender;
-    transport::SendState state;
+    Reading before;
+    Reading latest;
     // The socket last sent much, or had a backlog, at this time.
     Time busy_at;
     asio::ip::address host;
@@ -51,13 +57,16 @@ class Uplink {
     std::optional<std::uint64_t> limit = {};
   };
 
+  void begin_reading();
+  void read_sockets(std::size_t first);
   void look();
   UplinkShare::Sample measure(Time now, UplinkLoad::Sample& load);
   void judge_load(UplinkLoad::Sample load, Time now);
   std::chrono::microseconds distance_of(NodeId member) const;
-  void watch_newly_listed(Time now);
+  void watch(const std::shared_ptr<transport::BulkSender>& sender, Time now);
   NodeId awaited_voter(const std::set<std::string>& waiting_links) const;
 
+  asio::io_context& io_;
   const NodeId self_;
   const replication::Replica& replica_;
   const Peers& peers_;
@@ -69,8 +78,11 @@ class Uplink {
   Time limited_at_;
   transport::BulkSenders& senders_;
   std::vector<Watched> watched_;
+  // These senders were newly listed when the current reading began.
+  std::vector<std::weak_ptr<transport::BulkSender>> newcomers_;
+  bool is_reading_ = false;
   UplinkShare share_;
-  Time looked_at_ = Time::clock::now();
+  Lifetime lifetime_;
   Ticker ticker_;
 };
 
