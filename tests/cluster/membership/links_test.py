@@ -2,6 +2,9 @@
 link_table.py measures how long these things take."""
 import concurrent.futures
 import itertools
+import re
+import selectors
+import socket
 import subprocess
 import threading
 import unittest
@@ -94,3 +97,35 @@ class Links(ClusterTest):
                 ends.set()
         for writer in writers:
             writer.result()
+
+    def test_that_are_full_of_responses_slow_the_consumers_down(self):
+        """There are more consumers than the leader looks at in one step."""
+        leader = self.cluster.wait_for_leader()
+
+        def append():
+            leader.ask({"type": "append", "count": 1}, packets.pack([bytes(500_000)]))
+        for _ in range(10):
+            append()
+        leader.host.limit_at_switch(100)
+        consumers = [self.enterContext(socket.create_connection((leader.host.ip, leader.port))) for _ in range(200)]
+        ends = threading.Event()
+
+        def consume():
+            with selectors.DefaultSelector() as readable:
+                for consumer in consumers:
+                    consumer.sendall(b"GET /v1/topics/messages/messages HTTP/1.1\r\nHost: a\r\n\r\n")
+                    readable.register(consumer, selectors.EVENT_READ)
+                while not ends.is_set():
+                    for key, _ in readable.select(0.1):
+                        key.fileobj.recv(1 << 20)
+
+        def is_limited():
+            append()
+            return re.search(rb'limited_for_member{clients="consumers"} [1-9]', curl(leader, "/metrics").body)
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            reading = pool.submit(consume)
+            try:
+                until(is_limited, "the metric names a voter")
+            finally:
+                ends.set()
+        reading.result()
