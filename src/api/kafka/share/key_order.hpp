@@ -1,7 +1,7 @@
 // api/kafka/share/key_order.hpp: the keys of a partition's unfinished records, which decide whose turn it is (OR1). The
 // keys are learned in the order of their offsets, and are never stored.
-// Cost:    mark_heads() is linear in the records. Finishing a record costs nothing here, because one request may
-//          acknowledge 200,000 of them (CA1).
+// Cost:    mark_heads() is linear in the records. Finishing a record costs nothing here, because one step may
+//          acknowledge 80,000 of them (CA1).
 // Threads: none, no lock.
 #pragma once
 

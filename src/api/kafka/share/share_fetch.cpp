@@ -145,33 +145,48 @@ class ShareFetch final : public ShareCall {
       client.on_closed = std::bind_front(&close_share_sessions, all_.runtime);
     }
     enter(group, (*session)->owner);
-    session_ = (*session)->fetches.watch();
+    session_ = (*session)->lifetime.watch();
+    fetches_ = (*session)->fetches.watch();
     if (request_.is_renew_ack) keep_connection(group);
     lock_ms_ = group.settings().lock_ms;
-
-    ShareQueue& queue = group.queue();
-    const std::uint64_t changes_before = queue.changes();
-    acknowledge(group);
-    shorten_wait(queue);
-    if (request_.wants_records()) {
-      table_ = all_.runtime->topics();
-      named_ = (*session)->partitions;
-      choose_partitions(queue);
-    }
-    if (request_.share_session_epoch == ShareRequest::closing_epoch) group.close_session(request_.member_id);
-    confirm(queue, changes_before, request_.has_acknowledgements());
+    if (request_.wants_records()) named_ = (*session)->partitions;
+    changes_before_ = group.queue().changes();
+    acknowledge(group, request_.partitions.begin());
   }
 
-  void acknowledge(ShareGroup& group) {
+  // An acknowledgement costs as much as its partition's window, so a request for many full windows takes several steps (CA1).
+  void acknowledge(ShareGroup& group, SharePartitions::iterator next) {
+    constexpr std::size_t records_per_step = 80'000;
     SharePartitionFinder find(*context_, &group.queue());
-    for (auto& [name, data] : request_.partitions) {
+    for (std::size_t records = 0; next != request_.partitions.end(); ++next) {
+      auto& [name, data] = *next;
       if (data.acknowledgements.empty() || data.acknowledge_error != Code::none) continue;
+      if (records >= records_per_step) {
+        return asio::post(context_->executor(), step_.bind([this, self = shared_from_this(), next] {
+          in_group([this, next](ShareGroup& same) { acknowledge(same, next); });
+        }));
+      }
       for (const AcknowledgementBatch& batch : data.acknowledgements)
         worker_.unacknowledged -= std::min(worker_.unacknowledged, batch.end() - batch.first());
       const auto id = find(name);
+      if (id) records += group.queue().open_records(*id);
       data.acknowledge_error =
           id ? group.queue().acknowledge(*id, data.acknowledgements, group.lock_for(owner_)) : id.error();
     }
+    after_acknowledging(group);
+  }
+
+  void after_acknowledging(ShareGroup& group) {
+    ShareQueue& queue = group.queue();
+    shorten_wait(queue);
+    if (request_.wants_records()) {
+      table_ = all_.runtime->topics();
+      choose_partitions(queue);
+    }
+    // The session may have ended, or been replaced, between two steps.
+    if (request_.share_session_epoch == ShareRequest::closing_epoch && !session_.expired())
+      group.close_session(request_.member_id);
+    confirm(queue, changes_before_, request_.has_acknowledgements());
   }
 
   // Each call takes the next part of the session's partitions (CA1).
@@ -212,7 +227,7 @@ class ShareFetch final : public ShareCall {
 
   // ---- the records
 
-  bool is_abandoned() const override { return has_responded_ || context_->is_gone() || session_.expired(); }
+  bool is_abandoned() const override { return has_responded_ || context_->is_gone() || fetches_.expired(); }
   FetchClock::time_point next_wake() const override {
     return context_->is_interrupted() ? FetchClock::time_point::min() : FetchClock::time_point::max();
   }
@@ -332,6 +347,8 @@ class ShareFetch final : public ShareCall {
   ShareWorker& worker_ = *context_->client().worker;
 
   std::weak_ptr<void> session_;
+  std::weak_ptr<void> fetches_;
+  std::uint64_t changes_before_ = 0;
   std::int32_t lock_ms_ = 0;
   TopicTablePtr table_;
   // choose_partitions() has taken the first `chosen_` of the session's partitions.

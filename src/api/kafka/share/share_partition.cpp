@@ -309,7 +309,7 @@ Code SharePartition::check(std::span<const AcknowledgementBatch> batches, LockOw
   return Code::none;
 }
 
-// One request may acknowledge 200,000 records (CA1). So their locks leave the ledger together, and the loop is inlined.
+// One step may acknowledge 80,000 records (CA1). So their locks leave the ledger together, and the loop is inlined.
 [[gnu::flatten]] Code SharePartition::acknowledge(std::span<const AcknowledgementBatch> batches,
                                                   const RecordLock& lock) {
   if (const Code code = check(batches, lock.owner); code != Code::none) return code;

@@ -95,6 +95,7 @@ class ShareQueue {
   void release_all(const std::set<LockOwner>& owners);
   // The connections of these workers have closed. That ends their attempts, unless the group is ordered (OR5).
   void disconnect_all(const std::set<LockOwner>& owners);
+  std::size_t open_records(PartitionId id) { return load(id).records.open_records(); }
   // This number grows with each change that has to be stored.
   std::uint64_t changes() const { return changes_; }
   // Calls `done` once all changes so far are stored, or have failed.
