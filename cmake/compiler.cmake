@@ -48,8 +48,13 @@ add_compile_options(-ffile-prefix-map=${PROJECT_SOURCE_DIR}=.)
 find_program(BELLWETHER_CCACHE ccache)
 if(BELLWETHER_CCACHE)
   # ccache takes a precompiled header only with this sloppiness, which is harmless while no source uses __DATE__ or __TIME__.
-  set(ccache_command ${CMAKE_COMMAND} -E env CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_NOHASHDIR=1
-    CCACHE_SLOPPINESS=pch_defines,time_macros ${BELLWETHER_CCACHE})
+  set(ccache_settings CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_NOHASHDIR=1 CCACHE_SLOPPINESS=pch_defines,time_macros)
+  # ccache cannot tell that a script named c++ runs GCC. It would then refuse the precompiled header of another checkout,
+  # and all unit tests would be compiled again.
+  if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
+    list(APPEND ccache_settings CCACHE_COMPILERTYPE=gcc)
+  endif()
+  set(ccache_command ${CMAKE_COMMAND} -E env ${ccache_settings} ${BELLWETHER_CCACHE})
   set(CMAKE_C_COMPILER_LAUNCHER ${ccache_command})
   set(CMAKE_CXX_COMPILER_LAUNCHER ${ccache_command})
 endif()
