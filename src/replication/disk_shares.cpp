@@ -3,9 +3,11 @@
 #include <algorithm>
 #include <ranges>
 #include <utility>
+#include <variant>
 
 #include "base/assert.hpp"
 #include "base/size_text.hpp"
+#include "replication/log.hpp"
 
 namespace bellwether::replication {
 namespace {
@@ -49,6 +51,23 @@ BytesByTopic appended_bytes_of(const state::Topics& topics) {
   for (const state::PartitionTable::Run& run : topics.partitions().runs()) {
     std::uint64_t& bytes = appended[run.partitions.front().topic_id];
     for (const state::Partition& partition : run.partitions) bytes += partition.bytes;
+  }
+  return appended;
+}
+
+// The cleaner has read about as far as the log is decided. What it has read beyond that would otherwise count twice.
+BytesByTopic appended_bytes_at(const DiskSurvey& survey, const Log& log) {
+  const state::Topics& topics = log.decided_state().logs();
+  BytesByTopic appended = appended_bytes_of(topics);
+  const Index last = std::min(survey.newest_to, log.last());
+  for (Index index = std::max(survey.newest_from, log.decided()) + 1; index <= last; ++index) {
+    const auto* batch = std::get_if<Batch>(&log.undecided_at(index).content);
+    // Compaction's copies are no appends.
+    if (batch == nullptr || batch->step) continue;
+    for (const Group& group : batch->groups) {
+      if (const state::Partition* partition = topics.find(group.part))
+        appended[partition->topic_id] += group.bytes;
+    }
   }
   return appended;
 }

@@ -23,9 +23,13 @@
 
 namespace bellwether::replication {
 
+class Log;
+
 using BytesByTopic = std::unordered_map<TopicId, std::uint64_t>;
 // Returns how many bytes were ever appended to each topic.
 BytesByTopic appended_bytes_of(const state::Topics& topics);
+// Returns how many of those bytes a survey that has just ended accounts for.
+BytesByTopic appended_bytes_at(const DiskSurvey& survey, const Log& log);
 
 // Every member keeps these facts, so that a new leader refuses the same topics at once.
 struct DiskFacts {

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <unordered_map>
 
+#include "protocol/ids.hpp"
 #include "protocol/topic_ids.hpp"
 
 namespace bellwether::replication {
@@ -19,6 +20,9 @@ struct DiskSurvey {
   std::unordered_map<TopicId, Topic> topics;
   // The archive needs this much to find the live batches. No cleaning frees it.
   std::uint64_t index_bytes = 0;
+  // The live bytes include the entries (newest_from, newest_to], even if those are not decided.
+  Index newest_from = 0;
+  Index newest_to = 0;
 };
 
 }  // namespace bellwether::replication

@@ -57,6 +57,8 @@ class Log {
   Index base_index() const { return ballots_.base().index; }
   const BallotRuns& ballots() const { return ballots_; }
   Index decided() const { return decided_; }
+  // The index must be in (decided(), last()].
+  const Entry& undecided_at(Index index) const { return *undecided_.at(index - decided_ - 1); }
   // S3. Nothing counts while it is not certain that a restart finds the base that it stands behind (D5).
   Index durable() const { return journal_.is_durable(install_record_) ? durable_ : 0; }
   // S6. As long as damage has left it less up to date than it had been, and than this node may have acknowledged.

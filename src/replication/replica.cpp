@@ -114,10 +114,9 @@ void Replica::on_scarce_space(NodeId member, bool is_scarce) {
   impl_->core.peers[member].has_scarce_space = is_scarce;
 }
 
-// The cleaner has read about as far as the log is decided.
 void Replica::on_survey(DiskSurvey survey) {
+  impl_->core.disk.appended_at_survey = appended_bytes_at(survey, impl_->core.log);
   impl_->core.disk.survey = std::move(survey);
-  impl_->core.disk.appended_at_survey = appended_bytes_of(decided_state().logs());
   if (impl_->leader) impl_->leader->recount_shares();
 }
 

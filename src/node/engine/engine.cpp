@@ -44,7 +44,10 @@ std::optional<std::uint64_t> message_bytes_max_of(const storage::LogStore& store
 }
 
 replication::DiskSurvey survey_of(const storage::DiskReport& report, const state::Topics& topics) {
-  replication::DiskSurvey survey{.topics = {}, .index_bytes = report.index_bytes};
+  replication::DiskSurvey survey{.topics = {},
+                                 .index_bytes = report.index_bytes,
+                                 .newest_from = report.newest_from,
+                                 .newest_to = report.newest_to};
   for (const auto& [id, found] : report.partitions) {
     const state::Partition* partition = topics.find(id);
     if (partition == nullptr) continue;

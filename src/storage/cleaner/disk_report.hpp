@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <unordered_map>
 
+#include "protocol/ids.hpp"
 #include "protocol/topic_ids.hpp"
 
 namespace bellwether::storage {
@@ -24,6 +25,9 @@ struct DiskReport {
   };
 
   std::unordered_map<PartitionId, Partition> partitions;
+  // The newest segment had the entries (newest_from, newest_to]. Only those count before they are decided.
+  Index newest_from = 0;
+  Index newest_to = 0;
   // These are the bytes of all segments and packed files. The dead ones include old commands and deleted topics.
   std::uint64_t bytes = 0;
   std::uint64_t dead_bytes = 0;

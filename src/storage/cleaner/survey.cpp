@@ -187,7 +187,10 @@ DiskReport Survey::sweep(const Terms& terms) {
   segments_.clear();
   lines_ = 0;
   report_.emplace();
-  add_to_report(files_.map().newest_usage(), terms, false);
+  const Usage newest = files_.map().newest_usage();
+  report_->newest_from = newest.from;
+  report_->newest_to = newest.to;
+  add_to_report(newest, terms, false);
   const DiskLayout found = layout(terms);
   expects_growth_ = std::ranges::any_of(met_, [](const auto& met) { return met.second.recent_bytes > 0; });
   met_.clear();

@@ -49,4 +49,18 @@ TEST(Survey, PackedBatchesOfTheNewestSegmentAreDead) {
   EXPECT_TRUE(survey.newest_segment({manifest, table}).is_dead());
 }
 
+TEST(Survey, ReportNamesTheUndecidedEntriesThatItCounts) {
+  test::LogOfParts model(1);
+  model.add_groups({{.part = 1, .bytes = 2'000}});
+  test::UnthreadedLog log;
+  ASSERT_TRUE(log.write({test::promise(1), model.record_from(1)}));
+  BatchSource source(log.files, test::small_segment_bytes);
+  const Manifest manifest;
+  const state::LiveTable table{0, {{.id = PartitionId{1}, .partition = PartitionId{1}}}};
+  const DiskReport report = Survey(log.files, source).sweep({manifest, table});
+  EXPECT_GE(report.partitions.at(PartitionId{1}).live_bytes, 2'000U);
+  EXPECT_LT(report.newest_from, model.last());
+  EXPECT_EQ(report.newest_to, model.last());
+}
+
 }  // namespace bellwether::storage::survey_test

@@ -40,11 +40,12 @@ struct ShareStage : Stage {
 
   const state::Topics& topics() { return replica(leader).decided_state().logs(); }
 
-  // Does what the cleaner and the heartbeats do for a real member.
-  void survey(NodeId id) {
-    cluster.step(id, [this, id](replication::Replica& member) {
-      const state::Topics& known = member.decided_state().logs();
+  // Does what the cleaner and the heartbeats do for a real member. A cleaner may have read undecided entries.
+  void survey(NodeId id, bool reads_undecided = false) {
+    cluster.step(id, [this, id, reads_undecided](replication::Replica& member) {
+      const state::Topics& known = (reads_undecided ? member.tail_state() : member.decided_state()).logs();
       replication::DiskSurvey found;
+      found.newest_to = reads_undecided ? member.last() : member.decided();
       for (const auto& [topic, bytes] : replication::appended_bytes_of(known))
         found.topics[topic].live_bytes = bytes + chosen_bytes[known.find(topic)->name];
       member.on_survey(std::move(found));
@@ -132,6 +133,24 @@ void a_single_topic_takes_its_share_to_the_byte(const Life& life) {
     stage.expect(is_stored(stage.append("messages")), "the topic takes twenty of 21 parts of the disk");
   }
   stage.expect(stage.is_refused("messages"), "the appends since the survey count");
+}
+
+void an_undecided_append_counts_once(const Life& life) {
+  ShareStage stage(life);
+  const std::string topic = life.seed % 2 == 0 ? "messages" : "clicks";
+  if (topic != "messages") stage.create(topic);
+  stage.let_hold(topic, largest_share - 10 * bytes_of_one_message);
+  const replication::Replica& leader = stage.replica(stage.leader);
+  const std::uint64_t total = leader.tail_state().logs().total();
+  stage.cluster.ask(stage.leader, append_to_question(stage.cluster, {.log = topic}, {.count = 5},
+                                                     stage.cluster.next_tag(), [](const auto&) {}));
+  stage.wait_until(
+      [&] { return leader.tail_state().logs().total() > total && leader.last() > leader.decided(); }, 14,
+      "the leader has appended the group");
+  stage.survey(stage.leader, life.seed % 4 < 2);
+  for (int count = 0; count < 5; ++count)
+    stage.expect(is_stored(stage.append(topic)), "the group counts at most once");
+  stage.expect(stage.is_refused(topic), "the group counts at least once");
 }
 
 void a_refused_topic_is_compacted(const Life& life) {
@@ -255,6 +274,7 @@ std::vector<Scenario> share_scenarios() {
       {"largest-first", "SH2", "the largest topic is refused first", the_largest_topic_is_refused_first},
       {"one-topic", "SH2", "a single topic takes its share to the byte",
        a_single_topic_takes_its_share_to_the_byte},
+      {"undecided-share", "SH2", "an undecided append counts once", an_undecided_append_counts_once},
       {"small-leader", "SH2", "a leader with a small disk fills it and hands over",
        a_leader_with_a_small_disk_fills_it_and_hands_over},
       {"flooded-share", "SH2", "a flood with failovers stops no small topic",
