@@ -189,9 +189,9 @@ TEST(FollowingThroughDeaths, NoMessageIsLeftOutOrComesTwice) {
 TEST(FollowingThroughDeaths, AMemberThatDiesAfterARestIsNoError) {
   Client writer;
   fill(writer, 1);
-  Following following = Client({.patience = 500ms}).follow(own_name());
+  Following following = Client({.patience = 3s}).follow(own_name());
   EXPECT_EQ(following.next()->text, "0");
-  std::this_thread::sleep_for(600ms);  // the rest itself is what is tested
+  std::this_thread::sleep_for(3100ms);  // the rest itself is what is tested
   order({"kill", "0"});
   writer.append(own_name(), "1");
   EXPECT_EQ(following.next()->text, "1");

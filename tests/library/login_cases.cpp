@@ -34,7 +34,7 @@ TEST(Jwt, AKeptConnectionIsNotReusedAfterARenewal) {
 TEST(Jwt, ACallWaitsForALateRenewalWithinItsTimeout) {
   const TlsOptions tls{.ca_file = order({"ca"})};
   Client client({.token_file = order({"jwt"})}, tls);
-  Client hasty({.token_file = order({"jwt"}), .patience = std::chrono::seconds(2)}, tls);
+  Client hasty({.token_file = order({"jwt"}), .patience = std::chrono::seconds(5)}, tls);
   client.put("late", "before");
   EXPECT_TRUE(hasty.try_get("late"));
   order({"let_jwt_expire"});

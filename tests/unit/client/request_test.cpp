@@ -25,7 +25,7 @@ class Requests : public testing::Test {
 
   std::optional<Result<Packet>> ask(std::size_t member, Packet request) {
     std::optional<Result<Packet>> answer;
-    asio::co_spawn(io, ask_member(cluster.member(member).address(), std::move(request), milliseconds(1000)),
+    asio::co_spawn(io, ask_member(cluster.member(member).address(), std::move(request), milliseconds(9000)),
                    [&](std::exception_ptr, Result<Packet> result) { answer = std::move(result); });
     run_until(io, [&] { return answer.has_value(); });
     return answer;

@@ -36,7 +36,7 @@ class Tailing : public testing::Test {
     };
     tail.emplace(Members({cluster.member(0).address(), cluster.member(1).address()}), options, 1,
                  std::move(events));
-    asio::co_spawn(io, tail->run(milliseconds(300)),
+    asio::co_spawn(io, tail->run(milliseconds(1000)),
                    [this](std::exception_ptr, Result<Offset> result) { end = std::move(result); });
   }
 

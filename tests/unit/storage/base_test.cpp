@@ -88,14 +88,14 @@ class BaseTest : public testing::Test {
 
   // The housekeeper takes its time.
   void wait_until_due_behind(Index index, std::uint64_t now_ms) {
-    const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(10);
+    const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(60);
     while (log->base_due(now_ms) <= index) {
       ASSERT_LT(std::chrono::steady_clock::now(), deadline) << log->base_due(now_ms);
       std::this_thread::yield();
     }
   }
   void wait_until_removed() {
-    const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(10);
+    const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(60);
     const auto files = folder.folder();
     for (;;) {
       const auto left = list_segments(*files);

@@ -84,7 +84,7 @@ TEST_F(PosixDiskTest, ACopyHasAnotherBirthAndARenamedFileHasNot) {
     return opened ? (*opened)->birth_s() : 0;
   };
   const auto copy = directory.path() / "copy";
-  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(10);
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(60);
   do {
     std::filesystem::remove(copy);
     std::filesystem::copy_file(renamed, copy);

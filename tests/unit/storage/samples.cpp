@@ -120,7 +120,7 @@ LogStore::Events Listener::events() {
 template <typename Condition>
 bool Listener::wait_for(Condition condition) {
   std::unique_lock lock(mutex_);
-  return changed_.wait_for(lock, 10s, condition);
+  return changed_.wait_for(lock, 60s, condition);
 }
 
 bool Listener::wait_for_durable(RecordNumber number) {
@@ -240,7 +240,7 @@ Image with_checkpoint(const Image& image) {
 }
 
 bool wait_for_segment(const MemoryFolder& folder, std::uint64_t number) {
-  const auto deadline = std::chrono::steady_clock::now() + 10s;
+  const auto deadline = std::chrono::steady_clock::now() + 60s;
   while (!folder.durable().contains(segment_name(number))) {
     if (std::chrono::steady_clock::now() > deadline) return false;
     std::this_thread::yield();

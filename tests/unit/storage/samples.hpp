@@ -47,7 +47,7 @@ class Listener {
  public:
   LogStore::Events events();
 
-  bool wait_for_durable(RecordNumber number);             // false: not within 10 seconds
+  bool wait_for_durable(RecordNumber number);             // false: not within 60 seconds
   bool wait_for_durable_or_failure(RecordNumber number);  // whether it is durable
   bool wait_for_failure();
   bool wait_for_side_failure();

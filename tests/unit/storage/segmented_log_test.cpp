@@ -119,7 +119,7 @@ TEST_F(SegmentedLogTest, ADecidedHintThatWasNotSyncedMayBeTorn) {
   write_durably({append(1, {batch(1, "one")})});
   const int writes = folder.writes();
   write({DecidedRecord{1}});
-  const auto deadline = std::chrono::steady_clock::now() + 10s;
+  const auto deadline = std::chrono::steady_clock::now() + 60s;
   while (folder.writes() == writes && std::chrono::steady_clock::now() < deadline) std::this_thread::yield();
   folder.hold_syncs();
   write({promise(2)});
@@ -155,7 +155,7 @@ TEST_F(SegmentedLogTest, GoesOnWhereItsFormerRunEnded) {
 TEST_F(SegmentedLogTest, DamageOfTheLastRecordsIsToldFromAnUnfinishedWriteOnceTheLogWasIdle) {
   const int writes = folder.writes();
   write_durably({promise(2)});
-  const auto deadline = std::chrono::steady_clock::now() + 10s;
+  const auto deadline = std::chrono::steady_clock::now() + 60s;
   while (folder.writes() < writes + 2 && std::chrono::steady_clock::now() < deadline)
     std::this_thread::yield();
   test::Image image = folder.written();

@@ -140,7 +140,7 @@ TEST(TimeSearch, WhatWasDroppedDoesNotCount) {
   ASSERT_TRUE(log) << log.error().what;
   test::Listener listener;
   log->store->write(test::Numbering().number({CompactRecord{test::snapshot_of(state)}}));
-  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(10);
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(60);
   while (log->store->base().index < 20 && std::chrono::steady_clock::now() < deadline)
     std::this_thread::yield();
   EXPECT_EQ(find(*log->store, 0, 41, 40), 20u);

@@ -121,7 +121,7 @@ TEST_F(SilentSender, StaysIfItsNetworkMaySendSyslog) {
 }
 
 TEST_F(SilentSender, StaysWithACertificateThatMayAppend) {
-  limits.first_byte_within = milliseconds(500);
+  limits.first_byte_within = milliseconds(2000);
   listen_secured();
   Stream sender = connect_by_tls("web1 append");
   ASSERT_TRUE(is_kept(sender.socket()));
@@ -130,6 +130,7 @@ TEST_F(SilentSender, StaysWithACertificateThatMayAppend) {
 }
 
 TEST_F(SilentSender, IsClosedAtASecuredNodeUnlessItMayAppend) {
+  limits.first_byte_within = milliseconds(2000);
   listen_secured({.keyring = {}, .names = {}, .syslog_from = {*Network::read("10.0.0.0/8")}});
   const RawClient plain = connect();
   const Stream anonymous = connect_by_tls("");

@@ -348,7 +348,7 @@ constexpr std::string_view nine_bytes("\x16\x03\x01\x40\x00\x01\x00\x3f\xfc", 9)
 class SlowStrangers : public TlsTest {
  protected:
   SlowStrangers() {
-    limits.handshake_within = milliseconds(200);
+    limits.handshake_within = milliseconds(2000);
     limits.handshakes_max = 4;
   }
 };

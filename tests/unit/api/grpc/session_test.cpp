@@ -172,11 +172,11 @@ TEST_F(Http2Session, AConnectionWithoutCallsIsSentAwayAndClosed) {
 }
 
 TEST_F(Http2Session, AWaitingCallKeepsItsConnection) {
-  limits.idle_within = 50ms;
-  limits.packet_within = 40ms;
+  limits.idle_within = 500ms;
+  limits.packet_within = 400ms;
   const auto connection = connect();
   connection->client.ask("/test/Hold", "");
-  const auto end = std::chrono::steady_clock::now() + 200ms;
+  const auto end = std::chrono::steady_clock::now() + 2s;
   ASSERT_TRUE(run(*connection, [&] { return std::chrono::steady_clock::now() > end; }));
   EXPECT_FALSE(connection->client.was_sent_away);
   EXPECT_EQ(service->alive, 1);

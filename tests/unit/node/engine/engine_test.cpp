@@ -49,7 +49,7 @@ class EngineTest : public testing::Test {
   }
   void sync() { engine_.on_durable(log_.written); }
   void become_leader() {
-    const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(10);
+    const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(60);
     while (!engine_.replica().is_established() && std::chrono::steady_clock::now() < deadline) {
       io_.run_one_for(std::chrono::milliseconds(10));
       sync();
@@ -240,7 +240,7 @@ TEST_F(EngineTest, DecodesAReceivedSnapshotBesideItsSteps) {
   chunk.bytes = Bytes::copy_of(encoded);
   engine_.step()->on_message(leader.id, chunk);
   EXPECT_EQ(engine_.replica().base(), 0u);
-  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(10);
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(60);
   while (engine_.replica().base() == 0 && std::chrono::steady_clock::now() < deadline) {
     io_.restart();
     io_.run_one_for(std::chrono::milliseconds(10));

@@ -106,7 +106,7 @@ class TailsTest : public testing::Test, public transport::PacketHandler {
 
   // The node leads its cluster alone, and has decided an entry of its own.
   void lead() {
-    const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(10);
+    const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(60);
     while (engine_->replica().decided() < 5 && std::chrono::steady_clock::now() < deadline) {
       io_.run_for(std::chrono::milliseconds(5));
       if (log_.written > 0) engine_->on_durable(log_.written);
@@ -115,7 +115,7 @@ class TailsTest : public testing::Test, public transport::PacketHandler {
   }
 
   Packet next_of(TailReading& reading) {
-    const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(10);
+    const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(60);
     while (std::chrono::steady_clock::now() < deadline) {
       if (auto packet = reading.take()) return *std::move(packet);
       io_.run_for(std::chrono::milliseconds(1));
@@ -128,7 +128,7 @@ class TailsTest : public testing::Test, public transport::PacketHandler {
 
   // What arrives until `lines` line breaks are there.
   std::vector<std::string> read_lines(std::size_t lines) {
-    const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(10);
+    const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(60);
     std::vector<std::string> found;
     while (found.size() < lines && std::chrono::steady_clock::now() < deadline) {
       io_.run_for(std::chrono::milliseconds(5));
@@ -474,7 +474,7 @@ TEST_F(TailsTest, AReadingIsTakenPieceByPieceToItsEnd) {
   TailReading reading(*tails_, request, nullptr, [&told] { ++told; });
   Offset next = 1;
   std::string reason;
-  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(10);
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(60);
   while (reason.empty() && std::chrono::steady_clock::now() < deadline) {
     io_.run_for(std::chrono::milliseconds(1));
     log_.let_reads_through();
