@@ -1,9 +1,10 @@
 # Bellwether's programs in an image. The context is a clone, which is compiled, or a folder with archives of tools/archive:
 #     docker build -f deploy/Dockerfile -t bellwether .
 #     docker build -f deploy/Dockerfile -t bellwether build/archives
-ARG BASE=debian:12-slim
+# Each name includes its registry, because Buildah and Podman have no default one.
+ARG BASE=docker.io/library/debian:12-slim
 # The compiler is newer than Debian's, so it comes from conda-forge.
-ARG BUILDER=mambaorg/micromamba:2-debian12-slim
+ARG BUILDER=docker.io/mambaorg/micromamba:2-debian12-slim
 
 FROM $BUILDER AS build
 USER root
@@ -12,7 +13,7 @@ WORKDIR /src
 # A compiler needs up to 2 GiB, and by default one runs on each core. With less memory, pass --build-arg JOBS=1.
 ARG JOBS
 RUN if [ -e tools/archive ]; then \
-    tools/setup && tools/toolchain && apt-get install --yes --no-install-recommends dpkg-dev nasm && tools/archive .; fi
+    tools/toolchain && tools/setup && apt-get install --yes --no-install-recommends dpkg-dev nasm && tools/archive .; fi
 RUN arch=$(dpkg --print-architecture) && set -- bellwether-*-linux-"$arch".tar.gz \
     && if [ $# -ne 1 ] || [ ! -f "$1" ]; then echo "The context must be a clone, or have exactly one archive for $arch." >&2; exit 1; fi \
     && mkdir /unpacked && tar --extract --strip-components 1 --directory /unpacked --file "$1"

@@ -15,7 +15,7 @@ jobs:
         debian: ["12", "13"]
     runs-on: ubuntu-latest
     container:
-      image: debian:${{ matrix.debian }}
+      image: docker.io/library/debian:${{ matrix.debian }}
       # The tests kill processes, which an init process has to reap.
       options: --init
     steps:
@@ -27,7 +27,7 @@ jobs:
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
-      - run: tools/setup && tools/toolchain --tests
+      - run: tools/toolchain --tests && tools/setup
       - run: tools/test
 
   version:
@@ -50,7 +50,7 @@ jobs:
     runs-on: ubuntu-latest
     container:
       # The programs need the glibc that they were built with, or a newer one.
-      image: debian:12
+      image: docker.io/library/debian:12
       # The test of the image creates namespaces and mounts file systems.
       options: --init --privileged
     steps:
@@ -62,7 +62,7 @@ jobs:
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
-      - run: tools/setup --all && tools/toolchain --arm64
+      - run: tools/toolchain --arm64 && tools/setup --all
       - run: tools/archive --arch amd64
       - run: tools/archive --arch arm64
       - run: packaging/try-archive build/archives/*.tar.gz
@@ -79,7 +79,7 @@ jobs:
       matrix:
         runner: [ubuntu-24.04, ubuntu-24.04-arm]
     runs-on: ${{ matrix.runner }}
-    container: debian:12
+    container: docker.io/library/debian:12
     steps:
       - run: apt-get update && apt-get install --yes --no-install-recommends ca-certificates dpkg-dev file git
       - uses: actions/checkout@v4
@@ -88,7 +88,7 @@ jobs:
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
-      - run: tools/setup && tools/toolchain
+      - run: tools/toolchain && tools/setup
       - run: tools/package build/packages
       - run: apt-get install --yes ./build/packages/*.deb
       - run: tools/demo --bin /usr/bin --rounds 3 --interval 1
