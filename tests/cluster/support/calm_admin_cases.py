@@ -1,4 +1,4 @@
-"""More cases for calm_test.py: Kafka's calls for logins and administration at their limits."""
+"""More cases for calm_cluster.py: Kafka's calls for logins and administration at their limits."""
 import ssl
 
 import small_kafka_admin as admin

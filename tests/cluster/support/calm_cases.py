@@ -1,4 +1,4 @@
-"""Every call of a node at its limits, for calm_test.py (docs/internals/calm.md, CA21).
+"""Every call of a node at its limits, for calm_cluster.py (docs/internals/calm.md, CA21).
 
 A case names the steps that it is there for. It may be run again and again, and leaves the store as full as it was. The
 cases run in the order of this file."""

@@ -1,4 +1,4 @@
-"""The calls of Kafka's groups at their limits, for calm_test.py. Each case removes what it has made."""
+"""The calls of Kafka's groups at their limits, for calm_cluster.py. Each case removes what it has made."""
 import contextlib
 import json
 

@@ -1,4 +1,4 @@
-"""The calls of agents at their limits, for calm_test.py (docs/internals/agent.md, AG9 and AG13)."""
+"""The calls of agents at their limits, for calm_cluster.py (docs/internals/agent.md, AG9 and AG13)."""
 import json
 from typing import Any
 

@@ -1,4 +1,4 @@
-"""The calls for named logs and readers at their limits, for calm_test.py. No case leaves a log behind."""
+"""The calls for named logs and readers at their limits, for calm_cluster.py. No case leaves a log behind."""
 import json
 
 from calm_cases import BODY_BYTES, GZIP, KIB, MIB, SCALE, ask, case, line, send_all

@@ -1,4 +1,4 @@
-"""Logins by JWT at their limits, for calm_test.py (docs/internals/logins.md, LI8)."""
+"""Logins by JWT at their limits, for calm_cluster.py (docs/internals/logins.md, LI8)."""
 import contextlib
 import http.client
 import json

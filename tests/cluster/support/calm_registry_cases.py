@@ -1,4 +1,4 @@
-"""The schema registry's calls at their limits, for calm_test.py (docs/internals/schema-registry.md, SR12 and SR13)."""
+"""The registry's calls at their limits, for calm_cluster.py (docs/internals/schema-registry.md, SR12 and SR13)."""
 import functools
 import itertools
 import json

@@ -1,4 +1,4 @@
-"""The calls of share groups at their limits, for calm_test.py. Each case removes what it has made."""
+"""The calls of share groups at their limits, for calm_cluster.py. Each case removes what it has made."""
 import contextlib
 import json
 from collections.abc import Iterator, Sequence

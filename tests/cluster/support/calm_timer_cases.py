@@ -1,4 +1,4 @@
-"""The calls for timers at their limits, for calm_test.py."""
+"""The calls for timers at their limits, for calm_cluster.py."""
 import json
 
 from calm_cases import KIB, MIB, SCALE, case

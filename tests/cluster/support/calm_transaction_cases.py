@@ -1,4 +1,4 @@
-"""The calls of Kafka's transactions at their limits, for calm_test.py. No case leaves a transaction open."""
+"""The calls of Kafka's transactions at their limits, for calm_cluster.py. No case leaves a transaction open."""
 import contextlib
 import json
 from collections.abc import Iterator
