@@ -31,7 +31,7 @@ from http_clients import HttpFollower, HttpLines, HttpOnce, HttpPoster, HttpRead
 from injection import Faults  # noqa: E402
 from queue_clients import WorkQueue  # noqa: E402
 from standstill import Standstill  # noqa: E402
-from traffic import NODE_FLAGS, Traffic  # noqa: E402
+from traffic import NODE_FLAGS, RENEWAL_MAX_S, Traffic  # noqa: E402
 
 SKIPPED = 77
 ROUND_S = 20  # then it is waited until all have everything
@@ -46,6 +46,7 @@ class Run:
     def __init__(self, cluster, options, say):
         seed = options.seed
         self.cluster = cluster
+        self.judges_times = options.judge_times
         self.began = time.monotonic()
         self.standstill = Standstill()
         self.standstill.start()
@@ -84,7 +85,7 @@ class Run:
               seconds=RESUMES_WITHIN_S)
         self.cluster.wait_until_whole()
         self.queue.wait_for_progress(healed, RESUMES_WITHIN_S)
-        renewals = self.traffic.check_renewals() if self.traffic else []
+        renewals = self.traffic.check_renewals(self.judges_times) if self.traffic else []
         failed = [f"{client.name}: {client.failure!r}" for client in self.clients if client.failure]
         return failed + renewals + self.cluster.faults()
 
@@ -150,6 +151,8 @@ def read_arguments():
                         help="limit each node's link to this many Mbit/s, and add bulk producers, backlog readers and lease "
                         "renewals; several rates go to the nodes in turn. Needs `tc`")
     parser.add_argument("--backlog-readers", type=int, default=16, metavar="N", help="with --link-mbit (default: %(default)s)")
+    parser.add_argument("--judge-times", action="store_true",
+                        help=f"with --link-mbit, fail if a lease renewal takes over {RENEWAL_MAX_S} s while there is no fault")
     parser.add_argument("--keep", action="store_true", help="leave the nodes' directories when something is wrong")
     parser.add_argument("--verbose", action="store_true", help="tell each fault when it is done")
     parser.add_argument("--broken", choices=broken.names(), help="a node that is broken on purpose, built for it: that it is found is "

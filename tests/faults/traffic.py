@@ -121,7 +121,7 @@ class Traffic:
         self.clients = [*self.producers, *self.readers, *self.holders]
         self.calm_renewals: list[Renewal] = []
 
-    def check_renewals(self) -> list[str]:
+    def check_renewals(self, judges_times: bool) -> list[str]:
         """Watches the healed cluster under the full load, and returns what is wrong."""
         self.wait_for_renewals(time.monotonic())
         began = time.monotonic()
@@ -129,7 +129,7 @@ class Traffic:
         renewals = [one for holder in self.holders for one in holder.renewals if one.asked >= began]
         self.calm_renewals += renewals
         return [f"without a fault, a lease renewal {'took' if one.succeeded else 'failed after'} {one.seconds:.1f} s"
-                for one in renewals if not one.succeeded or one.seconds > RENEWAL_MAX_S]
+                for one in renewals if not one.succeeded or (judges_times and one.seconds > RENEWAL_MAX_S)]
 
     def wait_for_renewals(self, after: float) -> None:
         until(lambda: all(holder.failure or any(one.succeeded and one.asked > after for one in holder.renewals[-50:])

@@ -7,7 +7,7 @@ import subprocess
 import tempfile
 import unittest
 
-from case import alone, programs, slow_down_heartbeats, thorough
+from case import programs, slow_down_heartbeats, thorough
 from closed import Access
 from harness import processes
 from harness.waiting import until
@@ -35,13 +35,13 @@ class Bench(unittest.TestCase):
         self.assertNotIn(self.directory.name + "/bellwether-bench-", commands)
 
     def test_of_a_closed_loop_counts_what_its_own_cluster_acknowledges(self):
-        result = self.run_to_its_end("--duration", "1", "--warm-up", "0.2", "--connections", "2", "--window", "4",
+        result = self.run_to_its_end("--duration", "2", "--warm-up", "0.2", "--connections", "2", "--window", "4",
                                      "--batch", "10")
         self.assertEqual(1, result["format"])
         self.assertEqual(3, result["cluster"])
         self.assertGreater(result["acknowledged"], 0)
         self.assertEqual(0, result["acknowledged"] % 10)
-        self.assertAlmostEqual(result["messages_per_s"], result["acknowledged"])
+        self.assertAlmostEqual(2 * result["messages_per_s"], result["acknowledged"])
         self.assertGreater(result["server_cpu_s"], 0)
         latency = result["latency_us"]
         self.assertGreater(latency["p50"], 0)
@@ -58,7 +58,7 @@ class Bench(unittest.TestCase):
 
     def test_loads_a_named_log_in_both_protocols(self):
         for protocol in ("packets", "kafka"):
-            result = self.run_to_its_end("--duration", "0.5", "--warm-up", "0.2", "--topic", "orders",
+            result = self.run_to_its_end("--duration", "2", "--warm-up", "0.2", "--topic", "orders",
                                          "--protocol", protocol, "--batch", "10", "--window", "3", "--tails", "1")
             self.assertEqual(("orders", protocol), (result["load"]["log"], result["load"]["protocol"]))
             self.assertGreater(result["acknowledged"], 0)
@@ -66,7 +66,7 @@ class Bench(unittest.TestCase):
             self.assertEqual(0, result["unacknowledged"])
 
     def test_with_tails_says_what_reached_them(self):
-        result = self.run_to_its_end("--duration", "0.5", "--warm-up", "0.2", "--tails", "2")
+        result = self.run_to_its_end("--duration", "2", "--warm-up", "0.2", "--tails", "2")
         self.assertEqual(2, result["tails"]["count"])
         self.assertGreater(result["tails"]["slowest_messages_per_s"], 0)
         self.assertGreaterEqual(result["tails"]["messages_per_s"], 2 * result["tails"]["slowest_messages_per_s"])
@@ -81,13 +81,11 @@ class Bench(unittest.TestCase):
         child.communicate()
         self.assert_nothing_is_left()
 
-    @alone
     @thorough("compares with another program")
     def test_beside_a_peer_prints_ratios_and_leaves_nothing(self):
-        """11 s, where etcd and what loads it are there."""
         if not shutil.which("etcd") or not (programs() / "bellwether-peer-load").exists():
             self.skipTest("needs etcd-server, and bellwether-peer-load (tools/build release bellwether-peer-load)")
-        result = self.run_to_its_end("--vs", "etcd", "--rounds", "1", "--duration", "0.3", "--warm-up", "0.4")
+        result = self.run_to_its_end("--vs", "etcd", "--rounds", "1", "--duration", "2", "--warm-up", "0.4")
         self.assertEqual(["etcd"], result["versus"])
         self.assertEqual({"bellwether", "etcd"}, {each["system"] for each in result["series"]})
         for each in result["series"]:

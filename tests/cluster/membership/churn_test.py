@@ -11,8 +11,6 @@ SEED = int(os.environ.get("BELLWETHER_SEED", "1"))
 
 @thorough("ten seconds of random changes, twice; tools/faults makes some in every run")
 class MembersThatComeAndGo(ClusterTest):
-    alone = True
-
     def test_lose_double_and_reorder_nothing_and_no_id_is_given_twice(self):
         self.churn(evict_after=0)
 

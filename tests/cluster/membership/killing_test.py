@@ -3,7 +3,7 @@ import os
 import pathlib
 import threading
 
-from case import ClusterTest, thorough
+from case import ClusterTest, thorough, timed
 from harness import packets, processes
 from harness.waiting import until
 
@@ -119,14 +119,13 @@ class KilledMaster(ClusterTest):
         self.assertEqual(2, self.cluster.wait_for_leader().id)
 
 
-@thorough("it measures time")
+@timed
+@thorough("three kills under load; tools/faults makes some in every run")
 class FailoverGap(ClusterTest):
-    alone = True
-
     def test_is_a_few_heartbeats(self):
         gaps = failover_gap.measure(self.cluster, kills=3)
         self.assertEqual(3, len(gaps))
-        self.assertLess(min(gaps), 5.0)  # the figures are failover_gap.py's business: a loaded machine may be slow
+        self.note_time("the shortest pause at a kill", min(gaps), 5.0)
 
 
 class Follow(ClusterTest):

@@ -7,26 +7,26 @@ import os
 import signal
 import unittest
 
-from case import ClusterTest, programs, thorough
+from case import ClusterTest, programs, thorough, timed
 from harness import network, packets
-from harness.waiting import DEADLINE_S, until
+from harness.waiting import until
 from steady import SteadyLoad, now
 
 HOLD_S = float(os.environ.get("BELLWETHER_HOLD", "1"))
 ANSWER_WITHIN_S = 0.2
 PROBES = 5  # of a leader that is none any more
+BACK_WITHIN_S = 5  # generous; what is promised is a second, on a machine that does nothing else
 SILENCE_S = 2.5  # after 3 s a producer leaves a silent leader, whatever the others say
 
 
+@timed
 class Partitioned(ClusterTest):
-    back_within_s = DEADLINE_S
-
     def setUp(self):
         reason = network.why_not()
         if reason:
             raise unittest.SkipTest(reason)
         # Beside another test a slower heartbeat, so that the leader is the same one as long as the partition lasts.
-        self.cluster = network.NetworkCluster(programs(), [] if self.alone else ["--heartbeat", "500"])
+        self.cluster = network.NetworkCluster(programs(), [] if self.has_the_machine() else ["--heartbeat", "500"])
         self.addCleanup(self.cluster.close)
         self.network = self.cluster.network
 
@@ -53,9 +53,10 @@ class Partitioned(ClusterTest):
     def seconds_until_stored(self, nodes):
         """From now on until one of these stores a message again, which one."""
         self.made = now()
-        storing = until(lambda: next((node for node in nodes if self.append_at(node)), None), "a message is stored again",
-                        seconds=self.back_within_s)
-        return now() - self.made, storing
+        storing = until(lambda: next((node for node in nodes if self.append_at(node)), None), "a message is stored again")
+        seconds = now() - self.made
+        self.note_time("the wait until a message is stored again", seconds, BACK_WITHIN_S)
+        return seconds, storing
 
     def hold(self, leader):
         """The partition lasts; the same one leads until its end, in the same ballot, and stores messages all the time."""
@@ -127,11 +128,8 @@ class Partition(Partitioned):
         self.heal_and_check()
 
 
-@thorough("it measures time; the simulator shows who leads: scenarios constrained-election, chained, vanished-leader")
+@thorough("the simulator shows who leads: scenarios constrained-election, vanished-leader")
 class PartitionInTime(Partitioned):
-    alone = True
-    back_within_s = 5  # generous; what is promised is a second, on a machine that does nothing else
-
     def test_that_leaves_a_majority_to_one_that_lags_makes_it_the_leader(self):
         """Constrained election: the leader is gone, and the only one that reaches the others lacks messages."""
         self.start(5)
@@ -147,24 +145,12 @@ class PartitionInTime(Partitioned):
         self.report("constrained election", seconds, self.hold(hub))
         self.heal_and_check()
 
-    def test_that_makes_a_chain_of_three_changes_the_leader_once_at_most(self):
-        """Chained: the leader and another one do not reach each other, and both reach the one between."""
-        self.start(3)
-        middle, end = self.others
-        self.network.cut(self.leader.host, [end.host])
-        seconds, _ = self.seconds_until_stored(self.cluster.nodes)
-        leader = self.cluster.wait_for_leader([middle])
-        self.report("chain", seconds, self.hold(leader))
-        self.assertLessEqual(self.ballots, 1)
-        self.heal_and_check()
-
     def test_from_everybody_is_noticed_by_the_producer_before_it_gives_up_waiting(self):
         self.vanish()
         self.heal_and_check()
         times = [at for message, at in packets.timed_tail(self.others[0].address) if message.startswith(b"producer ")]
         gap = max(later - earlier for earlier, later in zip(times, times[1:])) / 1000
-        self.assertLess(gap, SILENCE_S)
-        print(f"longest gap of the producer's messages: {gap * 1000:.0f} ms")
+        self.note_time("the longest pause of the producer", gap, SILENCE_S)
 
     def test_of_what_the_leader_sends_is_survived_and_it_stores_nothing_on_its_own(self):
         """One way: it hears everybody, and nobody hears it."""
@@ -177,6 +163,36 @@ class PartitionInTime(Partitioned):
         self.start(3)
         self.network.deafen(self.leader.host, self.cluster.hosts(self.others))
         self.is_survived("leader that hears nobody")
+
+    def test_of_a_follower_holds_up_nobody(self):
+        self.start(3)
+        self.network.cut(self.others[0].host, self.cluster.hosts(self.cluster.nodes))
+        seconds, _ = self.seconds_until_stored([self.leader])
+        self.report("follower", seconds, self.hold(self.leader))
+        self.heal_and_check()
+
+    def test_in_time_of_the_leader_is_survived_and_it_stores_nothing_on_its_own(self):
+        """SIGSTOP, and SIGCONT when another one leads."""
+        self.start(3)
+        self.leader.signal(signal.SIGSTOP)
+        self.is_survived("stopped leader", lambda: self.leader.signal(signal.SIGCONT))
+
+
+@thorough("the simulator shows who leads: scenario chained")
+class ElectionsInPartition(Partitioned):
+    # These tests count elections at the default heartbeat, and a busy machine would add some of its own.
+    alone = True
+
+    def test_that_makes_a_chain_of_three_changes_the_leader_once_at_most(self):
+        """Chained: the leader and another one do not reach each other, and both reach the one between."""
+        self.start(3)
+        middle, end = self.others
+        self.network.cut(self.leader.host, [end.host])
+        seconds, _ = self.seconds_until_stored(self.cluster.nodes)
+        leader = self.cluster.wait_for_leader([middle])
+        self.report("chain", seconds, self.hold(leader))
+        self.assertLessEqual(self.ballots, 1)
+        self.heal_and_check()
 
     def test_that_leaves_a_majority_to_the_leader_alone_has_it_lead_on_until_it_gives_up_to_leave(self):
         """Nobody could follow it, so there is no other leader who would remove it. Such a leader was once elected again twice
@@ -191,16 +207,3 @@ class PartitionInTime(Partitioned):
         self.assertIn("it cannot leave without a majority", leader.said())
         rounds = {node.status()["ballot"]["round"] for node in self.cluster.running()}
         self.assertLessEqual(max(rounds), before + 2, "it was some ten")  # a busy machine, or those who have lost it
-
-    def test_of_a_follower_holds_up_nobody(self):
-        self.start(3)
-        self.network.cut(self.others[0].host, self.cluster.hosts(self.cluster.nodes))
-        seconds, _ = self.seconds_until_stored([self.leader])
-        self.report("follower", seconds, self.hold(self.leader))
-        self.heal_and_check()
-
-    def test_in_time_of_the_leader_is_survived_and_it_stores_nothing_on_its_own(self):
-        """SIGSTOP, and SIGCONT when another one leads."""
-        self.start(3)
-        self.leader.signal(signal.SIGSTOP)
-        self.is_survived("stopped leader", lambda: self.leader.signal(signal.SIGCONT))

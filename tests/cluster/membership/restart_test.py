@@ -2,14 +2,14 @@
 import os
 import signal
 
-from case import SANITIZED, ClusterTest, thorough
+from case import JUDGES_TIMES, SANITIZED, ClusterTest, thorough, timed
 from load import Load
 from steady import SteadyLoad, now
 
 ROUNDS = int(os.environ.get("BELLWETHER_RESTARTS", "1"))
 HELD_UP_S = 5  # generous: what is promised is a heartbeat, on a machine that does nothing else
-# Under a sanitizer a node that comes back gets the log more slowly than a full load writes it, and never has all of it.
-PAUSE_S = 0.2 if SANITIZED else 0.0
+# With a sanitizer or on a busy machine, a restarted node may copy the log more slowly than a full load writes it.
+PAUSE_S = 0.2 if SANITIZED else 0.0 if JUDGES_TIMES else 0.02
 
 
 class RestartOfAllAtOnce(ClusterTest):
@@ -35,8 +35,7 @@ class RestartOfAllAtOnce(ClusterTest):
 
 @thorough("ten restarts; tools/faults makes some in every run")
 class RollingRestart(ClusterTest):
-    alone = True
-
+    @timed
     def test_of_five_under_load_fails_no_append_and_holds_up_none_for_long(self):
         """By SIGTERM, twice round, so that each leads, hands over and comes back at some time."""
         self.cluster.start(5)
@@ -57,11 +56,12 @@ class RollingRestart(ClusterTest):
         for node in self.cluster.nodes:
             self.assertEqual([], load.problems(node))
         self.assertNotEqual([], hand_overs)
-        self.assertLess(max(hand_overs), HELD_UP_S)
+        self.note_time("the longest pause at a handover", max(hand_overs), HELD_UP_S)
         print(f"gaps at {len(hand_overs)} hand-overs: {', '.join(f'{gap * 1000:.0f}' for gap in hand_overs)} ms, "
-              f"the heartbeat is 100 ms; longest of all {load.longest_gap() * 1000:.0f} ms, "
+              f"longest of all {load.longest_gap() * 1000:.0f} ms, "
               f"{sum(load.sent().values())} messages")
 
+    @timed
     def test_in_good_order_under_load_loses_and_doubles_nothing(self):
         self.cluster.start(3)
         self.cluster.wait_until_whole()

@@ -1,7 +1,7 @@
 """What a member is there for: a learner, a node of higher priority, a leader by order; and the eviction of the silent."""
 import re
 
-from case import ClusterTest, SharedClusterTest, thorough
+from case import ClusterTest, SharedClusterTest, thorough, timed
 from harness import packets
 from harness.waiting import until
 from steady import SteadyLoad, now
@@ -39,7 +39,7 @@ class Learner(SharedClusterTest):
         for node in self.cluster.nodes:
             self.assertFalse(self.entry(node)["vote"])
         self.assertRegex(self.cluster.ctl("status", at=self.learner).stdout.decode(), r"\(learner\) sees it")
-        refused = self.cluster.ctl("move-leader", "3", "--timeout", "2")
+        refused = self.cluster.ctl("move-leader", "3", "--timeout", "5")
         self.assertEqual(1, refused.returncode)
         self.assertIn(b"not a voter", refused.stderr)
 
@@ -98,10 +98,9 @@ class Priority(ClusterTest):
         self.assertEqual(preferred.id, self.cluster.wait_until_whole(4).id)
 
 
-@thorough("it measures time")
+@timed
+@thorough("three restarts under load")
 class HandOver(ClusterTest):
-    alone = True
-
     def test_by_priority_under_load_fails_no_append_and_holds_up_none_for_long(self):
         preferred = self.cluster.add_node("--priority", "2")
         for _ in range(2):
@@ -121,9 +120,8 @@ class HandOver(ClusterTest):
         load.stop()
         for node in self.cluster.nodes:
             self.assertEqual([], load.problems(node))
-        self.assertLess(max(gaps), HELD_UP_S)
-        print(f"gaps at {len(gaps)} hand-overs by priority: {', '.join(f'{gap * 1000:.0f}' for gap in gaps)} ms, "
-              "the heartbeat is 100 ms")
+        self.note_time("the longest pause at a handover", max(gaps), HELD_UP_S)
+        print(f"gaps at {len(gaps)} hand-overs by priority: {', '.join(f'{gap * 1000:.0f}' for gap in gaps)} ms")
 
 
 class MoveLeader(SharedClusterTest):
@@ -139,7 +137,7 @@ class MoveLeader(SharedClusterTest):
         gone = self.followers[0]
         gone.kill()
         until(lambda: not self.leader.status()["members"][gone.id - 1]["reachable"], "the leader has noticed")
-        moved = self.cluster.ctl("move-leader", str(gone.id), "--timeout", "2", at=self.leader)
+        moved = self.cluster.ctl("move-leader", str(gone.id), "--timeout", "5", at=self.leader)
         self.assertEqual(1, moved.returncode, moved.stdout)
         self.assertIn(b"node %d does not answer" % gone.id, moved.stderr)
         self.append(self.leader, "goes on")  # at once: nothing was held up for a hand-over that cannot succeed

@@ -22,8 +22,6 @@ def address_of(node: "subprocess.Popen[bytes]") -> str:
 
 
 class DevMode(ClusterTest):
-    alone = True
-
     def setUp(self) -> None:
         super().setUp()
         self.temporary = self.cluster.directory / "temporary"

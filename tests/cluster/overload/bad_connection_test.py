@@ -188,7 +188,7 @@ class Connections(LongSiege):
                 self.assert_error("busy", connection.receive())
             self.reset(sockets)
             until(lambda: self.follower.status(), "it takes connections again")
-            self.assertLess(time.monotonic() - start, 30)
+            self.note_time("taking and dropping the connections", time.monotonic() - start, 30)
 
         node = self.follower
         node.kill()

@@ -1,19 +1,25 @@
 """One application cannot take the disks, the connections or the table of groups from the others."""
+import contextlib
+import http.client
 import os
 import subprocess
+import time
 import unittest
 
-from case import SANITIZED, ClusterTest, thorough
+from case import ClusterTest, thorough, timed
 from full_disk_test import SmallDisk, fill_up_shares
 from harness import packets
 from harness.cluster import Node
 from harness.curl import curl
-from harness.waiting import until
+from harness.waiting import DEADLINE_S, until
 from kafka_test import Client
 from logs_restored_test import call
 from small_kafka import API_VERSIONS
 from small_kafka_groups import OFFSET_COMMIT, commit, places
 from small_kafka_transactions import Transactor
+
+# A node with a full disk makes a put wait this long for the cleaner, and then refuses it.
+CLEANER_WAIT_S = 5
 
 
 def append_to(node: Node, topic: str) -> str:
@@ -24,9 +30,6 @@ def append_to(node: Node, topic: str) -> str:
 
 @unittest.skipUnless(os.geteuid() == 0, "only root can mount a small file system")
 class KeptSpace(ClusterTest):
-    # A put waits up to 5 s for the cleaner, which needs about that long with a sanitizer beside other tests.
-    alone = SANITIZED
-
     def start(self, *sizes: str) -> Node:
         """Starts a member on each disk, and returns the leader."""
         for size in sizes:
@@ -53,16 +56,31 @@ class KeptSpace(ClusterTest):
         until(lambda: append_to(leader, "flood") == "disk-full", "the topic is refused")
         fill_up_shares(lambda topic: append_to(leader, topic) == "")
 
+    def put(self, leader: Node, key: str, value: str) -> float:
+        """Returns the seconds that the put took. It is retried if the cleaner was too slow to make space."""
+        def is_stored() -> bool:
+            with contextlib.closing(http.client.HTTPConnection(leader.address, timeout=DEADLINE_S)) as connection:
+                connection.request("PUT", f"/v1/kv/{key}", value)
+                response = connection.getresponse()
+                result = response.status, response.read().strip()
+            if result != (200, b"true"):
+                self.assertGreaterEqual(time.monotonic() - began, CLEANER_WAIT_S, f"refused without a wait: {result}")
+            return result == (200, b"true")
+        began = time.monotonic()
+        until(is_stored, f"{key} is stored")
+        return time.monotonic() - began
+
     def go_on_and_get_out(self, leader: Node, puts: int) -> None:
         # The checkpoints of a store of this size once used up the kept space.
-        for number in range(puts):
-            self.assertEqual([True], call(leader, "PUT", f"kv/large/{number % 80}", "x" * 500_000))
+        took = [self.put(leader, f"large/{number % 80}", "x" * 500_000) for number in range(puts)]
+        self.note_time("the longest put", max(took), CLEANER_WAIT_S)
         self.assertEqual(0, self.cluster.ctl("lock", "job", "--", "true").returncode)
         call(leader, "DELETE", "topics/flood")
         for _ in range(30):
             until(lambda: append_to(leader, "quiet") == "", "the deletion has freed the disks")
         self.assertEqual(0, self.producer.end(True))
 
+    @timed
     def test_a_full_disk_is_announced_and_refuses_only_messages(self) -> None:
         node = self.fill("640m")
         until(lambda: "the topic flood grows fastest" in node.said(), "the log names the topic")
@@ -70,6 +88,7 @@ class KeptSpace(ClusterTest):
         self.assertIn(b'bellwether_log_fastest_bytes_per_second{log="flood"}', curl(node, "/metrics").body)
         self.go_on_and_get_out(node, puts=1_000)
 
+    @timed
     @thorough("the simulator shows it: scenario kept-space")
     def test_with_unequal_disks_and_a_member_down(self) -> None:
         self.go_on_and_get_out(self.fill("2g", "640m", "2g"), puts=2_000)

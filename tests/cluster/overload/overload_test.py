@@ -21,8 +21,8 @@ PEAK_MIB_MAX = 600
 
 
 class Overload(ClusterTest):
-    # Hundreds of clients take the whole machine. Beside other tests they are so slow that they count as stalled.
-    alone = True
+    # Each test has its own node, but needs about a gigabyte, so ctest runs them in turn as one test.
+    shared = True
 
     def setUp(self) -> None:
         super().setUp()
@@ -88,9 +88,8 @@ class Overload(ClusterTest):
         records = with_gzip(batch([VALUE[:10_000].encode()] * 800))
         self.assertTrue(all(self.produce(records) for _ in range(100)))
         paths = [f"topics/messages/messages?offset={800 * number}&limit=50&value_bytes=10" for number in range(100)] * 2
-        # The last reader waits for 1.6 GB of decompression, which takes about a minute with the thread sanitizer.
-        timeout_s = 300 if SANITIZED else 60
 
         def read() -> bool:
-            return sum("offset" in line for line in call(self.node, "GET", paths.pop(), timeout_s=timeout_s)) == 50
+            # The last reader waits for 1.6 GB of decompression, which takes about a minute with the thread sanitizer.
+            return sum("offset" in line for line in call(self.node, "GET", paths.pop(), timeout_s=300)) == 50
         self.overload(read, len(paths))

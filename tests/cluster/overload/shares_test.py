@@ -314,7 +314,6 @@ class SharesDuringAnUpgrade(ClusterTest):
 @thorough("it floods three members through their failovers")
 class FloodedShares(Teams):
     """BELLWETHER_SEED chooses the order of the floods, their sizes and members, and the moments of the failovers."""
-    alone = True
 
     def attempt(self, node: Node, token: str, method: str, path: str, body: Any) -> int:
         """Returns 0 if the member was down."""

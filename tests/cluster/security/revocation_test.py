@@ -7,7 +7,7 @@ import threading
 import time
 import unittest
 
-from case import ClusterTest, programs
+from case import ClusterTest, timed, programs
 from closed import Access
 from harness import packets
 from harness.waiting import until
@@ -36,6 +36,7 @@ class Revoked(ClusterTest):
         self.assertEqual(0, done.returncode, done.stderr)
         return done.stdout.decode()
 
+    @timed
     def test_name_is_out_at_every_member_and_all_that_it_has_open_ends(self):
         nodes = self.cluster.nodes
         until(lambda: all(self.curl(node, "/v1/kv/x?raw", "web")[0] == 404 for node in nodes), "all members serve")
@@ -56,7 +57,7 @@ class Revoked(ClusterTest):
         for connection in open_ends:
             while connection.recv(65536):
                 pass
-        self.assertLess(time.monotonic() - began, 5)
+        self.note_time("the revocation and the end of its connections", time.monotonic() - began, 5)
         for node in nodes:
             self.assertEqual(401, self.curl(node, "/v1/messages", "billing", "-d", "too late")[0])
             self.assertEqual(200, self.curl(node, "/v1/messages", "web", "-d", "in time")[0])

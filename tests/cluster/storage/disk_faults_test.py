@@ -2,7 +2,7 @@
 import threading
 import time
 
-from case import SANITIZED, ClusterTest, thorough
+from case import SANITIZED, ClusterTest, thorough, timed
 from disk import EIO, ENOSPC, KINDS, FaultyDisk
 from harness.waiting import until
 from load import Load
@@ -10,7 +10,8 @@ from siege import MIB, field_of
 from steady import SteadyLoad
 
 HUNG_S = 10
-GAP_MAX_S = 5.0 if SANITIZED else 1.0
+GAP = "the longest pause between acknowledgements"
+GAP_MAX_S = 1.0
 MEMORY_MORE_MAX = (1024 if SANITIZED else 256) * MIB
 
 
@@ -47,11 +48,10 @@ class HungDisk(FaultyDisks):
             self.assertEqual([], load.problems(node))
 
 
-@thorough("it measures how long an append takes at most")
+@timed
+@thorough("the disks hang for many seconds")
 class HungDiskInTime(FaultyDisks):
     """The leader's disk hangs for ten seconds: the others' disks form the majority, and one of them leads."""
-
-    alone = True
 
     def hang(self, load, *kinds, seconds=HUNG_S):
         start = time.monotonic()
@@ -75,9 +75,8 @@ class HungDiskInTime(FaultyDisks):
         self.hang(load, *KINDS)
         load.wait_for(20)
         load.stop()
-        longest = load.longest_gap()
-        print(f"another leader after {self.moved_after:.2f} s, longest gap between acknowledgements {longest * 1000:.0f} ms")
-        self.assertLess(longest, GAP_MAX_S)
+        print(f"another leader after {self.moved_after:.2f} s")
+        self.note_time(GAP, load.longest_gap(), GAP_MAX_S)
         self.assert_told("this node's disk has finished no write for 8 heartbeats", "takes over the leadership")
         until(lambda: "has finished a write again, after" in self.leader.said(), "it says how long it took")
         self.cluster.wait_until_whole(3)
@@ -96,9 +95,8 @@ class HungDiskInTime(FaultyDisks):
         load.stop()
         counter.join()
         longest = max(later - earlier for earlier, later in zip(times, times[1:]))
-        print(f"another leader after {self.moved_after:.2f} s, longest gap between acknowledgements {longest * 1000:.0f} ms, "
-              f"{more // 2 ** 20} MiB of memory more")
-        self.assertLess(longest, GAP_MAX_S)
+        print(f"another leader after {self.moved_after:.2f} s, {more // 2 ** 20} MiB of memory more")
+        self.note_time(GAP, longest, GAP_MAX_S)
         self.assertLess(more, MEMORY_MORE_MAX)
         self.assert_told("takes over the leadership")
         self.cluster.wait_until_whole(3)
@@ -125,7 +123,7 @@ class HungDiskInTime(FaultyDisks):
         self.disks[follower].heal()
         until(lambda: "has finished a write again, after" in follower.said(), "it says how long it took")
         load.stop()
-        self.assertLess(load.longest_gap(), GAP_MAX_S)
+        self.note_time(GAP, load.longest_gap(), GAP_MAX_S)
         self.cluster.wait_until_whole(3)
         for node in self.cluster.nodes:
             self.assertEqual([], load.problems(node))
@@ -147,10 +145,9 @@ class HungDiskInTime(FaultyDisks):
             self.assertEqual([], load.problems(node))
 
 
-@thorough("it measures how long an append takes at most")
+@timed
+@thorough("the disk is slow for many seconds")
 class SlowDisk(FaultyDisks):
-    alone = True
-
     def test_of_the_leader_is_told_and_holds_up_nobody(self):
         """Each sync ends before the disk counts as hanging: the others' disks form the majority."""
         load = SteadyLoad(self.cluster)
@@ -162,7 +159,7 @@ class SlowDisk(FaultyDisks):
         self.disks[self.leader].heal()
         load.wait_for(20)
         load.stop()
-        self.assertLess(load.longest_gap(), GAP_MAX_S)
+        self.note_time(GAP, load.longest_gap(), GAP_MAX_S)
         self.cluster.wait_until_whole(3)
 
 

@@ -9,10 +9,12 @@ from harness.cluster import Cluster
 from harness.waiting import until
 
 NEEDED = ("bellwether-node", "bellwether-producer", "bellwetherctl")
-FOLDER = pathlib.Path(os.environ.get("BELLWETHER_BIN", "build/release/bin"))
+FOLDER = pathlib.Path(os.environ.get("BELLWETHER_BIN", "build/quick/bin"))
 # Known before anything is built, when the tests are only listed.
 SANITIZED = FOLDER.resolve().parent.name in ("asan", "tsan")
 OLD_PROGRAMS = pathlib.Path(os.environ["BELLWETHER_OLD_BIN"]).resolve() if "BELLWETHER_OLD_BIN" in os.environ else None
+# Only the benchmark tests/measure/pauses.py sets this variable.
+JUDGES_TIMES = "BELLWETHER_JUDGE_TIMES" in os.environ
 
 
 def programs():
@@ -30,9 +32,9 @@ def thorough(reason):
     return mark
 
 
-def alone(test):
-    """Has ctest run nothing beside this method, as `alone = True` does for a class."""
-    test.alone = True
+def timed(test):
+    """Marks a test or a class that calls note_time(), so that tests/measure/pauses.py runs it as a benchmark."""
+    test.timed = True
     return test
 
 
@@ -71,16 +73,26 @@ def slow_down_heartbeats(add_cleanup):
 
 class ClusterTest(unittest.TestCase):
     """self.cluster is fresh and empty; at the end no node may have reported a fault of its own."""
-    alone = False  # True: it measures time or takes the whole machine, so ctest runs nothing beside it
+    alone = False  # True: it takes the whole machine, so ctest runs nothing beside it
 
     def setUp(self):
-        if not self.alone:
+        if not self.has_the_machine():
             slow_down_heartbeats(self.addCleanup)
         self.cluster = Cluster(programs())
         self.addCleanup(self.cluster.close)
 
     def tearDown(self):
         self.assertEqual([], self.cluster.faults())
+
+    def has_the_machine(self):
+        """Returns True if nothing runs beside this test, so that its nodes can keep the default heartbeat."""
+        return self.alone or JUDGES_TIMES
+
+    def note_time(self, what, seconds, limit_s):
+        """Prints a time that a `@timed` test has measured. Only the benchmark fails if it exceeds the limit."""
+        print(f"TIME {what}: {1000 * seconds:.1f} ms, limit {1000 * limit_s:.1f} ms", flush=True)
+        if JUDGES_TIMES:
+            self.assertLess(seconds, limit_s, what)
 
     def append(self, node, text):
         """Appends without a producer and returns the offset."""

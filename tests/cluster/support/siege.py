@@ -13,12 +13,12 @@ import socket
 import struct
 import time
 
-from case import SANITIZED, ClusterTest, thorough
+from case import SANITIZED, ClusterTest, thorough, timed
 from harness import packets
 from harness.appender import Appending
 from harness.waiting import until
 
-PAUSE_MAX_S = 15 if SANITIZED else 5  # between two acknowledgements
+PAUSE_MAX_S = 5  # between two acknowledgements
 EVERY_S = 0.005
 ACKNOWLEDGED_MEANWHILE = 3
 DESCRIPTORS_MORE_MAX = 8  # segments and checkpoints come and go
@@ -61,6 +61,7 @@ def forget_peak(node):
     pathlib.Path(f"/proc/{node.process.pid}/clear_refs").write_text("5")
 
 
+@timed
 class Siege(ClusterTest):
     heartbeat_s = 1.0  # so that what costs the leader its role is an attack, and no busy machine
 
@@ -93,7 +94,7 @@ class Siege(ClusterTest):
         super().tearDown()
 
     @contextlib.contextmanager
-    def attack(self, name, memory=MEMORY_MORE_MAX, pause_s=PAUSE_MAX_S):
+    def attack(self, name, memory=MEMORY_MORE_MAX):
         """Around one attack; `memory` is what each node may need for it, in bytes."""
         nodes = self.cluster.running()
         ballot = self.leader.status()["ballot"]
@@ -105,8 +106,7 @@ class Siege(ClusterTest):
             yield
             until(lambda: self.witness.count() >= acknowledged + ACKNOWLEDGED_MEANWHILE,
                   f"messages are acknowledged beside {name}")
-            if self.alone:  # else it may have been another test that they waited for
-                self.assertLess(self.witness.longest_pause_since(start), pause_s, f"{name}: the others had to wait")
+            self.note_time(f"the longest pause beside {name}", self.witness.longest_pause_since(start), PAUSE_MAX_S)
             for node in nodes:
                 self.assertTrue(node.is_running(), f"{name}: {node.name} has ended: {node.said()}")
                 more = field_of(node, "VmHWM") - before[node][0]
@@ -160,6 +160,7 @@ class Siege(ClusterTest):
             return answer
 
 
-@thorough("attacks by the hundred, and measures how long the others wait")
+@thorough("attacks by the hundred")
 class LongSiege(Siege):
+    # Thousands of connections and gigabytes of requests would starve the nodes of other tests.
     alone = True

@@ -2,13 +2,13 @@
 import codecs
 import json
 import pathlib
-import time
 
 import watch_test
 from case import ClusterTest, SharedClusterTest, thorough
 from harness import packets
 from harness.curl import curl
 from harness.waiting import until
+from kafka_timestamps_test import bytes_read_by
 
 
 class Reading(SharedClusterTest):
@@ -80,11 +80,9 @@ class Reading(SharedClusterTest):
         self.assertEqual(message.encode() + b"\n", self.tail(*flags))
 
 
-@thorough("writes several segments, and measures time")
+@thorough("writes several segments")
 class ReadingALongLog(ClusterTest):
-    alone = True
-
-    def test_from_a_time_on_takes_a_small_part_of_the_time_for_all(self):
+    def test_from_a_time_on_reads_a_small_part_of_it(self):
         self.cluster.start(1)
         node = self.cluster.wait_for_leader()
         batch = packets.pack([b"x" * 10_000] * 400)
@@ -92,18 +90,18 @@ class ReadingALongLog(ClusterTest):
             for _ in range(80):  # five segments
                 self.assertEqual("appended", connection.request({"type": "append", "count": 400}, batch)["type"])
 
-        def seconds(query):
+        def bytes_read(query):
             """The whole log is not to be kept in memory here: curl prints the status alone."""
-            begin = time.monotonic()
+            before = bytes_read_by(node)
             self.assertEqual(200, curl(node, f"/v1/messages?{query}", "--output", "/dev/null", "--write-out",
                                        "HTTP/1.1 %{http_code}\r\n\r\n").status)
-            return time.monotonic() - begin
+            return bytes_read_by(node) - before
+        whole = bytes_read("offset=0")
         for offset in (0, 15_000, 31_999):
             moment = json.loads(curl(node, f"/v1/messages?offset={offset}&limit=1").body)["time"]
             found = json.loads(curl(node, f"/v1/messages?since={moment}&limit=1").body)
             self.assertEqual(moment, found["time"])
-            quick = min(seconds(f"since={moment}&limit=1") for _ in range(5))
-            self.assertLess(5 * quick, seconds("offset=0"), offset)
+            self.assertLess(5 * bytes_read(f"since={moment}&limit=1"), whole, offset)
 
 
 class TextFiles(SharedClusterTest):
