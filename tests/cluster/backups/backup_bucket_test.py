@@ -155,7 +155,7 @@ class BucketBackup(BucketTest):
         expected = re.compile("have not reached the bucket for .*; set --bucket-region us-east-1")
         until(lambda: expected.search(str(follower.status()["bucket"])), "the follower names the cause")
         self.assertEqual(1, len(follower.status()["bucket"]["problems"]))
-        failed = self.cluster.ctl("backup", "--verify-bucket", "--timeout", "1s", at=follower)
+        failed = self.cluster.ctl("backup", "--verify-bucket", "--timeout", "4s", at=follower)
         self.assertEqual((1, True), (failed.returncode, b"set --bucket-region" in failed.stderr))
 
     def test_a_damaged_object_is_named_and_a_verification_replaces_its_series(self) -> None:

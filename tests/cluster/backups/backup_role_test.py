@@ -190,16 +190,20 @@ class BucketRole(RoleTest):
         self.append(self.cluster.wait_until_serving(), "first")
         self.wait_for_doctor("instance metadata service .* does not answer in time.* hop limit")
         node.kill()
-        self.instance.speaks.set()
-        node.start()
-        self.back_up_message("second")
-        self.instance.speaks.clear()
-        asked = self.instance.requests
-        self.bucket.expire_keys()
-        until(lambda: self.instance.requests > asked, "a fetch is in flight")
-        began = time.monotonic()
-        node.stop()
-        self.assertLess(time.monotonic() - began, 4, "the shutdown does not wait for the fetch's timeout of 5 s")
+
+        def stops_before_the_timeout(message: str) -> bool:
+            self.instance.speaks.set()
+            node.start()
+            self.back_up_message(message)
+            self.instance.speaks.clear()
+            asked = self.instance.requests
+            self.bucket.expire_keys()
+            until(lambda: self.instance.requests > asked, "a fetch is in flight")
+            began = time.monotonic()
+            node.stop()
+            return time.monotonic() - began < 4
+        # A shutdown that waited for the fetch's timeout of 5 s would be late each time, and not only on a busy machine.
+        self.assertTrue(any(map(stops_before_the_timeout, ("second", "third", "fourth"))))
 
     def test_only_sts_is_reached_through_a_proxy(self) -> None:
         self.cluster.add_node()

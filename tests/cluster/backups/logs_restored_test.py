@@ -124,7 +124,7 @@ class LogsRestored(BackupTest):
         call(node, "POST", "topics/orders/messages", "old")
         cut = time.time()
         # The cut moves by the time that bellwetherctl takes to start, so the next message has to be clearly younger.
-        until(lambda: time.time() > cut + 3, "the first message has aged")
+        until(lambda: time.time() > cut + 8, "the first message has aged")
         for name, estimate in (("first", "about 1 of the 2"), ("second", "up to 3 of the 3")):
             self.back_up(node, folder=self.folder.with_name(name))
             node = self.restore(folder=self.folder.with_name(name))

@@ -120,7 +120,7 @@ class Services(ClusterTest):
 
     def test_report_by_any_member_and_fail_when_they_stop(self):
         first, second, third = self.cluster.nodes
-        self.call(first, "/v1/agent/service/register", {"Name": "job", "Check": {"TTL": "1s", "Status": "passing"}})
+        self.call(first, "/v1/agent/service/register", {"Name": "job", "Check": {"TTL": "5s", "Status": "passing"}})
         self.assertEqual(["job"], self.passing(third, "job"))
         self.call(second, "/v1/agent/check/pass/service:job", "")
         until(lambda: self.passing(third, "job") == [], "nobody reports any more")

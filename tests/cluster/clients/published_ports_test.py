@@ -154,7 +154,7 @@ class Tunnels(BehindPorts):
         self.ctl(follower, "put", "key", "value")
         self.assertEqual("one\n", self.ctl(follower, "tail"))
         cause = f"is a follower, and the leader, member {self.leader.id}, cannot be reached at {self.leader.address}"
-        self.assertIn(cause, self.ctl(follower, "append", "two", "--timeout", "3", status=1))
+        self.assertIn(cause, self.ctl(follower, "append", "two", "--timeout", "5", status=1))
         tunnel = self.enterContext(PortForward("127.0.0.1", self.cluster.nodes[1].address)).address
         self.assertIn(f"http://{tunnel}", ask(tunnel, "/v3/cluster/member/list", b"{}")["members"][1]["clientURLs"])
 
@@ -169,5 +169,5 @@ class Tunnels(BehindPorts):
                                    "--log-level", "error"])
         until(ready.read_text, "the laptop's own node is ready")
         self.assertIn("leads to another cluster",
-                      self.ctl(self.follower_ports[0], "append", "x", "--timeout", "2", status=1))
+                      self.ctl(self.follower_ports[0], "append", "x", "--timeout", "5", status=1))
         self.assertEqual("", self.ctl(self.leader.address, "tail"))

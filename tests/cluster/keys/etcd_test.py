@@ -49,13 +49,13 @@ class ByJson(EtcdTest):
         return self.call("/v3/kv/txn", {"compare": [compare], "success": [{"request_put": put}]}).get("succeeded")
 
     def test_a_lease_holds_a_lock_until_it_is_renewed_no_more(self):
-        lease = self.call("/v3/lease/grant", {"TTL": 3})["ID"]
+        lease = self.call("/v3/lease/grant", {"TTL": 8})["ID"]
         self.assertTrue(self.put_if_absent("service/leader", "me", lease))
         self.assertIsNone(self.put_if_absent("service/leader", "another", lease))
         watched = self.post(self.followers[1], "/v3/watch", {"create_request": {"key": base64_of("service/leader")}})
         revision = json.loads(watched.readline())["result"]["header"]["revision"]
         self.kill_leader()
-        self.assertEqual("3", self.call("/v3/lease/keepalive", {"ID": lease})["result"]["TTL"])
+        self.assertEqual("8", self.call("/v3/lease/keepalive", {"ID": lease})["result"]["TTL"])
         found = self.call("/v3/kv/range", {"key": base64_of("service/leader")})
         self.assertEqual((lease, revision), (found["kvs"][0]["lease"], found["header"]["revision"]))
         (event,) = json.loads(watched.readline())["result"]["events"]
@@ -186,9 +186,9 @@ class ByEtcdctl(EtcdTest):
         self.assertEqual("", self.run_etcdctl("get", "leased"))
 
     def test_a_lock_passes_on_when_its_holder_ends(self):
-        first = self.start_etcdctl("lock", "--ttl", "5", "jobs")
+        first = self.start_etcdctl("lock", "--ttl", "30", "jobs")
         self.assertTrue(first.stdout.readline().startswith("jobs/"))
-        second = self.start_etcdctl("lock", "--ttl", "5", "jobs", "echo", "mine")
+        second = self.start_etcdctl("lock", "--ttl", "30", "jobs", "echo", "mine")
         until(lambda: self.run_etcdctl("get", "--prefix", "--keys-only", "jobs/").count("jobs/") == 2,
               "the second waits")
         self.kill_leader()

@@ -21,7 +21,7 @@ def children_of(process_id: int) -> list[int]:
 
 class JobsTest(SharedClusterTest):
     node_flags = ("--session-ttl-min", "1s")
-    ttl = "2s"
+    ttl = "4s"
 
     def setUp(self) -> None:
         super().setUp()
@@ -108,7 +108,7 @@ class Jobs(JobsTest):
         self.assertEqual(75, first.wait(30))
 
     def test_hold_the_lock_for_what_they_leave_running(self) -> None:
-        left = "(sleep 2; echo child) & echo command"
+        left = "(sleep 4; echo child) & echo command"
         running = self.lock("sh", "-c", left)
         self.assertEqual(0, running.wait(30))
         self.assertEqual("command\nchild\n", running.communicate()[0])
@@ -165,8 +165,8 @@ class Jobs(JobsTest):
 
     def test_get_their_turn_after_a_wait_longer_than_a_session(self) -> None:
         """Whoever tries at the same moment as the first one opens a session, which ends while the first one runs."""
-        contenders = [self.lock("sleep", "3") for _ in range(2)]
-        self.assertEqual([0, 0], [contender.wait(30) for contender in contenders])
+        contenders = [self.lock("sleep", "6") for _ in range(2)]
+        self.assertEqual([0, 0], [contender.wait(60) for contender in contenders])
 
     def test_that_find_the_lock_taken_give_up_with_wait(self) -> None:
         running = self.lock("sh", "-c", "echo begins; exec sleep 60")

@@ -10,12 +10,12 @@ from harness.curl import curl
 from harness.waiting import until
 
 LOGGER = SUPPORT / "logger.py"
-TTL_S = 1
+TTL_S = 4
 
 
 class LockedCommands(ClusterTest):
     def start(self, script):
-        command = [self.cluster.program("bellwetherctl"), "lock", "jobs/a b", "--ttl", "2s",
+        command = [self.cluster.program("bellwetherctl"), "lock", "jobs/a b", "--ttl", f"{TTL_S}s",
                    "--clusterip", self.cluster.nodes[0].address, "--", "sh", "-c", script]
         running = subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
         self.addCleanup(running.communicate)
@@ -24,11 +24,13 @@ class LockedCommands(ClusterTest):
 
     def test_run_one_at_a_time_and_end_with_the_lock(self):
         node = self.cluster.add_node("--session-ttl-min", "1s")
-        first = self.start("echo begins; read line < /dev/null; sleep 1; echo ends; exit 3")
+        done = self.cluster.directory / "done"
+        first = self.start(f"echo begins; until [ -e {done} ]; do sleep 0.1; done; echo ends; exit 3")
         self.assertEqual("begins\n", first.stdout.readline())
         second = self.start("trap 'exit 7' USR1; echo $BELLWETHER_LOCK; while :; do sleep 0.1; done")
         self.assertIn("waits for jobs/a b", second.stderr.readline())
         self.assertIsNone(first.poll(), "the first one still runs")
+        done.touch()
         self.assertEqual(("ends\n", 3), (first.stdout.readline(), first.wait(30)))
         self.assertEqual("jobs/a%20b\n", second.stdout.readline())
         second.send_signal(signal.SIGUSR1)

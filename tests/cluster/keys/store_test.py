@@ -116,7 +116,7 @@ class StoreOfThree(SharedClusterTest):
         until(lambda: "bellwether_store_watches 1" in curl(node, "/metrics").body.decode(), "the query waits")
         node.signal(signal.SIGTERM)
         self.assertIn(b"200 OK", waiting.stdout.read())
-        self.assertEqual(0, waiting.wait(10))
+        self.assertEqual(0, waiting.wait(60))
         node.wait_for_exit()
         node.start()
 

@@ -106,7 +106,7 @@ class Waits(ClusterTest):
             commands.append(self.start_ctl(node, *arguments))
             self.expect_output(commands[-1], text)
         holder, rival, watcher = commands
-        bearer = {"Authorization": "Bearer " + issuer.jwt("app", "team", seconds=4)}
+        bearer = {"Authorization": "Bearer " + issuer.jwt("app", "team", seconds=8)}
         query = self.send(node, "GET", "/v1/kv/a?index=99", None, bearer)
         watch = self.ask(node, "POST", "/v3/watch", watch_of(b"a"), bearer)
         events = self.ask(node, "GET", "/v1/messages", None, {"Accept": "text/event-stream", **bearer})

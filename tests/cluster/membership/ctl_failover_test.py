@@ -53,7 +53,7 @@ class CtlFailover(SharedClusterTest):
     def test_member_that_hangs_is_passed_over_before_it_gets_the_write(self) -> None:
         with socket.create_server(("127.0.0.1", 0)) as hanging:
             first = f"127.0.0.1:{hanging.getsockname()[1]}"
-            self.assertEqual(0, self.ctl_after(first, "put", "late", "5", "--timeout", "2")[0])
+            self.assertEqual(0, self.ctl_after(first, "put", "late", "5", "--timeout", "8")[0])
             with hanging.accept()[0] as connection:
                 self.assertTrue(connection.recv(4096).startswith(b"GET "))
 

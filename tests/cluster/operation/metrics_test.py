@@ -59,7 +59,7 @@ def start_prometheus(test, job):
 
     def query(expression):
         url = f"http://{address}/api/v1/query?" + urllib.parse.urlencode({"query": expression})
-        with urllib.request.urlopen(url, timeout=10) as answer:
+        with urllib.request.urlopen(url, timeout=60) as answer:
             return {one["metric"].get("instance"): float(one["value"][1]) for one in json.load(answer)["data"]["result"]}
     return query
 

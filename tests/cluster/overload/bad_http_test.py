@@ -86,7 +86,7 @@ DEEP = b"[" * 100000
 STATUS = re.compile(rb"HTTP/1\.1 (\d{3}) ")
 
 
-def read_until(one, words, timeout=10):
+def read_until(one, words, timeout=60):
     """What came up to these words, or to the end."""
     one.settimeout(timeout)
     found = b""

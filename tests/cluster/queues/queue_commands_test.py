@@ -112,9 +112,9 @@ class QueueCommands(WorkTest, SharedClusterTest):
         self.assertEqual(1, HttpWorker(self.leader.address, self.name, self.name).take()[0]["attempt"])
 
     def test_running_jobs_outlast_their_locks_and_sigterm(self) -> None:
-        self.ctl("queue", self.name, *NO_BACKOFF, "--config", "share.record.lock.duration.ms=2000")
+        self.ctl("queue", self.name, *NO_BACKOFF, "--config", "share.record.lock.duration.ms=5000")
         self.put("a", "b", "left")
-        worker = self.start_worker(self.leader, 'echo "$(cat)" >>out; sleep 3', "--parallel", "2")
+        worker = self.start_worker(self.leader, 'echo "$(cat)" >>out; sleep 7', "--parallel", "2")
         self.lines(2)
         worker.send_signal(signal.SIGTERM)
         self.assertEqual((0, ["a", "b"]), (worker.wait(DEADLINE_S), sorted(self.lines(2))))

@@ -102,7 +102,7 @@ class HttpWorkers(HttpQueueTest, SharedClusterTest):
         self.assertEqual([b"third"], values_of(kafka.take(1)))
 
     def test_a_retry_waits_for_its_back_off_and_is_counted(self) -> None:
-        kafka = self.create_queue({"share.retry.backoff.ms": 1000})
+        kafka = self.create_queue({"share.retry.backoff.ms": 5000})
         self.produce(b"retried", b"other")
         retried, other = kafka.take(2)
         released = time.monotonic()
@@ -110,7 +110,7 @@ class HttpWorkers(HttpQueueTest, SharedClusterTest):
         [group] = self.request("GET", f"groups/{self.name}")
         self.assertEqual((1, 1), (group["jobs"]["waiting"], group["jobs"]["retrying"]))
         self.assertEqual({b"retried": 2}, attempts_of(kafka.take(1)))
-        self.assertGreater(time.monotonic() - released, 0.99)
+        self.assertGreater(time.monotonic() - released, 4.99)
 
     def test_a_job_waits_for_the_delay(self) -> None:
         self.create_jobs(configs={"share.delivery.delay.ms": 1000})

@@ -10,7 +10,7 @@ from full_disk_test import SMALL, SmallDisk
 from harness import network
 from harness.waiting import until
 from issuer import Key
-from jwt_file import LIFETIME_SECONDS, JwtFile
+from jwt_file import JwtFile
 from logins_programs_test import WithLogins
 
 
@@ -26,14 +26,14 @@ class LoginsOverSlowLink(WithLogins):
         self.addCleanup(self.cluster.close)
         self.cluster.flags = ["--quiet", "--retain-bytes", "64M"]
         self.node = self.cluster.add_node()
-        self.jwt = JwtFile(self.addCleanup, self.issuer, self.access)
+        self.jwt = JwtFile(self.addCleanup, self.issuer, self.access, lifetime_s=2)
 
     def outlive_jwts(self, program, *arguments, stdin=""):
         began = time.monotonic()
         process = self.start(program, *arguments, *self.jwt.flags)
         process.communicate(stdin.encode(), timeout=120)
         self.assertEqual(0, process.returncode, process.said()[-1000:])
-        self.assertGreater(time.monotonic() - began, 2 * LIFETIME_SECONDS)
+        self.assertGreater(time.monotonic() - began, 2 * self.jwt.lifetime_s)
         return process.said()
 
     @thorough("each transfer has to outlast several JWTs")

@@ -149,7 +149,7 @@ class LoginsByHttp(SharedClusterTest):
         self.assertIn(reason.encode(), events.read())
 
     def test_waiting_requests_stop_at_the_end_of_their_jwt(self) -> None:
-        query, *streams = self.wait_with(self.issuer.jwt("ada", "billing", seconds=5))
+        query, *streams = self.wait_with(self.issuer.jwt("ada", "billing", seconds=8))
         # A blocking query returns just before, since its client would take the end for an error.
         self.assertTrue(query.getresponse().getheader("X-Consul-Index"))
         self.expect_end_of_streams(*streams, "the JWT of sso:ada has expired")
@@ -171,7 +171,7 @@ class LoginsByHttp(SharedClusterTest):
         if subprocess.run([store_test.PYTHON, "-c", "import etcd3"], stderr=subprocess.DEVNULL).returncode != 0:
             self.skipTest("python3-etcd3 is not installed")
         done = subprocess.run([store_test.PYTHON, "-c", WATCHER, str(self.leader.port), self.access.authority,
-                               self.longest_jwt("python", seconds=5)], capture_output=True, text=True, timeout=90)
+                               self.longest_jwt("python", seconds=12)], capture_output=True, text=True, timeout=90)
         self.assertRegex(done.stdout,
                          r"^created True\nUNAVAILABLE \| etcdserver: the JWT has expired \| None\n"
                          r"UNAUTHENTICATED \| etcdserver: invalid auth token \| .*has expired", done.stderr)

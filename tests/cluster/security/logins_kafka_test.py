@@ -133,7 +133,7 @@ class KafkaAndTheProvider(WithJwts):
         """Neither of these clients reauthenticates, so each expiry closes all of its connections."""
         if not (has_module("confluent_kafka") and has_module("kafka")):
             self.skipTest(f"{PYTHON} lacks confluent_kafka or kafka")
-        leeway_s = 2
+        leeway_s = 4
         self.start(3, leeway=f"{leeway_s}s")
         for topic in ("orders", "copies"):
             make_log(self.cluster, topic, 1)

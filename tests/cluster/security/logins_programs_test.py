@@ -105,7 +105,7 @@ class ProgramsWithJwts(WithLogins):
         jwt = JwtFile(self.addCleanup, self.issuer, self.access)
         append = self.start("bellwetherctl", "append", *jwt.flags)
         tail = self.start("bellwetherctl", "tail", "--follow", *jwt.flags, "--timeout", "60")
-        hasty = self.start("bellwetherctl", "tail", "--follow", *jwt.flags, "--timeout", "1")
+        hasty = self.start("bellwetherctl", "tail", "--follow", *jwt.flags, "--timeout", "4")
         browser = http.client.HTTPConnection(self.start_proxy(*jwt.flags, "--timeout", "60"), timeout=60)
         self.addCleanup(browser.close)
         browser.request("GET", "/v1/status")

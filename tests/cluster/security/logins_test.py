@@ -52,7 +52,7 @@ class LoginsAndProvider(LoginsTest):
         self.assertIn("aud is", self.outcome(node, self.issuer.jwt("ada", "billing", aud="other")))
         [refused] = node.status()["refused"]
         self.assertRegex(refused, 'aud is "other".*: 2 times')
-        brief = self.issuer.jwt("ada", "billing", seconds=4)
+        brief = self.issuer.jwt("ada", "billing", seconds=8)
         silent, served = self.connect(node, brief), self.connect(node, brief)
         self.assertEqual("appended", served.request({"type": "append", "message": "b"})["type"])
         self.assertEqual(b"", served.read_to_end())

@@ -377,11 +377,12 @@ class TokenWithAnEnd(ClusterTest):
         clock = JumpingClock(node)
         now = datetime.datetime.now(datetime.timezone.utc)
         midnight = now.replace(hour=0, minute=0, second=0, microsecond=0) + datetime.timedelta(days=1)
-        clock.set(int((midnight - now).total_seconds()) - 8)
+        clock.set(int(midnight.timestamp() - time.time()) - 3600)
         node.environment = {**preloaded(node, JumpingClock.LIBRARY), **clock.environment}
         node.start("--makeMasterOnError", "--clusterip", node.address, "--join-timeout", "1")
         until(lambda: self.cluster.is_voter(node), "the node leads")
         token = access.token("night", "all", f"until={now:%Y-%m-%d}")
+        clock.set(int(midnight.timestamp() - time.time()) - 8)
         connection = with_tls(node)
         login = json.dumps({"type": "login", "token": token}).encode() + b"\n"
         connection.sendall(login + b'{"type":"tail","follow":true}\n')

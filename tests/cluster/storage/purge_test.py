@@ -35,7 +35,7 @@ class Purge(ClusterTest):
         self.assertEqual(7, len(words_on_disk(first)))
         third.kill()
 
-        done = self.cluster.ctl("purge", "--yes", "--json", "--timeout", "5s", at=second)
+        done = self.cluster.ctl("purge", "--yes", "--json", "--timeout", "15s", at=second)
         self.assertEqual(1, done.returncode, done.stderr)
         self.assertEqual([True, True, False], [member["purged"] for member in json.loads(done.stdout)["members"]])
         for node in (first, second):
@@ -67,7 +67,7 @@ class Purge(ClusterTest):
         learner.start()
         copy = learner.directory / "data.left-2"
         until(lambda: f"rm -r {copy}" in learner.said(), "the node says why it keeps its former data")
-        done = self.cluster.ctl("purge", "--yes", "--timeout", "2s", at=leader)
+        done = self.cluster.ctl("purge", "--yes", "--timeout", "6s", at=leader)
         self.assertEqual(1, done.returncode)
         self.assertIn(f"rm -r {copy}", done.stdout.decode())
         self.assertTrue((copy / "log").is_dir())

@@ -4,29 +4,27 @@ import time
 
 from harness.waiting import until
 
-LIFETIME_SECONDS = 2
-
 
 class JwtFile:
     """The client is sso:app, in the group `team`. `flags` let a program log in with the file."""
 
-    def __init__(self, add_cleanup, issuer, access):
-        self.issuer = issuer
+    def __init__(self, add_cleanup, issuer, access, lifetime_s=4):
+        self.issuer, self.lifetime_s = issuer, lifetime_s
         self.path = access.folder / "renewed.jwt"
         self.flags = "--token", self.path, "--ca", access.authority
         self.renew()
         add_cleanup(self.stop)
 
     def write(self):
-        jwt = self.issuer.jwt("app", "team", seconds=LIFETIME_SECONDS)
-        self.expired_by = time.time() + LIFETIME_SECONDS
+        jwt = self.issuer.jwt("app", "team", seconds=self.lifetime_s)
+        self.expired_by = time.time() + self.lifetime_s
         draft = self.path.with_suffix(".new")
         draft.write_text(jwt + "\n")
         draft.replace(self.path)
 
     def renew(self):
         def keep_renewing():
-            while not self.stopped.wait(LIFETIME_SECONDS / 4):
+            while not self.stopped.wait(self.lifetime_s / 8):
                 self.write()
 
         self.write()
