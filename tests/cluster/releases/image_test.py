@@ -46,6 +46,17 @@ def consume(address, topic):
     return output_of("kcat", "-b", address, "-t", topic, "-C", "-e").splitlines()
 
 
+class ImageNames(unittest.TestCase):
+    shared = True
+
+    def test_the_dockerfile_names_each_image_with_its_registry(self):
+        """Buildah finds a local image by its short name, but refuses to pull one, so a build here cannot show this."""
+        text = (ROOT / "deploy/Dockerfile").read_text()
+        defaults = dict(re.findall(r"^ARG (\w+)=(\S+)", text, re.MULTILINE))
+        images = [defaults.get(name.strip("${}"), name) for name in re.findall(r"^FROM (\S+)", text, re.MULTILINE)]
+        self.assertCountEqual(containers.PUBLIC_IMAGES, images)
+
+
 @thorough("it downloads Debian's packages, and builds an image")
 @unittest.skipIf(SANITIZED, "nobody ships a build with a sanitizer")
 class Image(unittest.TestCase):

@@ -26,7 +26,8 @@ from harness import network, processes
 from harness.waiting import DEADLINE_S, until
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
-BASE = "localhost/base"
+# The local base stands in for these images under their own names, so the Dockerfile is built with its defaults.
+PUBLIC_IMAGES = ("docker.io/library/debian:12-slim", "docker.io/mambaorg/micromamba:2-debian12-slim")
 START = """
 mount -t tmpfs layer layer
 mkdir layer/upper layer/work
@@ -115,7 +116,7 @@ class Builder:
         pathlib.Path(root, "etc/dpkg/dpkg.cfg.d/no-sync").write_text("force-unsafe-io\n")
         self.buildah("config", "--cmd", "bash", "--env",
                      "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", base)
-        self.buildah("commit", "--rm", "--format", "docker", base, BASE)
+        self.buildah("tag", self.buildah("commit", "--rm", "--format", "docker", base), *PUBLIC_IMAGES)
 
     def buildah(self, *arguments: object) -> str:
         return output_of("buildah", "--root", self.folder / "root", "--runroot", self.folder / "run",
@@ -123,9 +124,8 @@ class Builder:
 
     def build(self, context: pathlib.Path, *options: str) -> BuiltImage:
         # The OCI format has no health check.
-        name = self.buildah("build", "--isolation", "chroot", "--format", "docker", "--pull-never", "--build-arg",
-                            f"BASE={BASE}", "--build-arg", f"BUILDER={BASE}", "--file", ROOT / "deploy/Dockerfile",
-                            *options, context).split()[-1]
+        name = self.buildah("build", "--isolation", "chroot", "--format", "docker", "--pull-never",
+                            "--file", ROOT / "deploy/Dockerfile", *options, context).split()[-1]
         return BuiltImage(pathlib.Path(self.buildah("mount", self.buildah("from", "--pull-never", name))),
                           json.loads(self.buildah("inspect", "--type", "image", name))["Docker"]["config"])
 
