@@ -6,7 +6,8 @@ else()
   # Debian's libstdc++ is older than the compiler's, so the installation brings a copy (packaging/CMakeLists.txt). Linking it
   # statically would give Debian's libraries a second one, and std::call_once would crash inside libprotobuf.
   # CMAKE_INSTALL_RPATH would add an empty entry to the programs in the build folder, which stands for the working directory.
-  add_link_options("$<$<STREQUAL:$<TARGET_PROPERTY:TYPE>,EXECUTABLE>:LINKER:-rpath,$ORIGIN/../libexec/bellwether>")
+  include(${PROJECT_SOURCE_DIR}/packaging/runpath.cmake)
+  add_link_options("$<$<STREQUAL:$<TARGET_PROPERTY:TYPE>,EXECUTABLE>:LINKER:-rpath,${linked_runpath}>")
 endif()
 
 include(${CMAKE_CURRENT_LIST_DIR}/client_libraries.cmake)

@@ -31,13 +31,14 @@ install(DIRECTORY ${PROJECT_SOURCE_DIR}/docs DESTINATION share/doc/bellwether)  
 install(FILES ${PROJECT_SOURCE_DIR}/LICENSE DESTINATION share/doc/bellwether RENAME copyright)
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/deploy/ DESTINATION share/doc/bellwether/examples)
 
-# The programs look for the compiler's libstdc++ in this folder (cmake/libraries.cmake).
+# The programs look for the compiler's libstdc++ in this folder (runpath.cmake).
 execute_process(COMMAND ${CMAKE_CXX_COMPILER} -print-file-name=libstdc++.so OUTPUT_VARIABLE runtime OUTPUT_STRIP_TRAILING_WHITESPACE)
 if(NOT BELLWETHER_STATIC AND IS_ABSOLUTE "${runtime}")
   file(MAKE_DIRECTORY ${described})
   execute_process(COMMAND ${CMAKE_STRIP} -o ${described}/libstdc++.so.6 ${runtime} COMMAND_ERROR_IS_FATAL ANY)
   install(FILES ${described}/libstdc++.so.6 DESTINATION libexec/bellwether)
   install(FILES /usr/share/doc/libstdc++6/copyright DESTINATION share/doc/bellwether RENAME copyright.libstdc++ OPTIONAL)
+  install(SCRIPT runpath.cmake CODE "set_installed_runpath()")
 endif()
 
 include(library/library.cmake)

@@ -5,6 +5,9 @@ include(CMakePackageConfigHelpers)
 set(library_package libbellwether${PROJECT_VERSION_MAJOR})
 set(cmake_folder ${CMAKE_INSTALL_LIBDIR}/cmake/bellwether)
 
+include(${CMAKE_CURRENT_LIST_DIR}/runtime.cmake)
+link_against_debians_runtime(bellwether_shared)
+
 install(TARGETS bellwether_shared bellwether_static
   LIBRARY COMPONENT library NAMELINK_COMPONENT development
   ARCHIVE COMPONENT development)

@@ -1,4 +1,4 @@
-# The client library as other projects get it. Nobody installs a build with a sanitizer.
+# The client library as other projects get it, and the programs as they are installed. Nobody installs a build with a sanitizer.
 if(BELLWETHER_SANITIZE)
   return()
 endif()
@@ -8,6 +8,9 @@ add_test(NAME shipping.reference COMMAND Python3::Interpreter ${PROJECT_SOURCE_D
 add_test(NAME shipping.tools COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/tools_test.py)
 foreach(class Installed Included BuiltInside)
   add_test(NAME shipping.${class} COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/user_test.py ${class})
+endforeach()
+foreach(class Programs Library)
+  add_test(NAME shipping.runtime.${class} COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/runtime_test.py ${class})
 endforeach()
 get_property(tests DIRECTORY PROPERTY TESTS)
 set_tests_properties(${tests} PROPERTIES LABELS shipping SKIP_RETURN_CODE 77
