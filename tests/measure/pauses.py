@@ -19,14 +19,15 @@ def main() -> int:
     import folders
     import run
     tests = run.tests_of(unittest.TestLoader().loadTestsFromNames([path.stem for path in folders.test_files()]))
-    names = [run.short_name(test) for test in tests if hasattr(test, "timed") or hasattr(run.method_of(test), "timed")]
-    names = [name for name in names if not options.words or any(word in name for word in options.words)]
-    if not names:
+    chosen = [test for test in tests if (hasattr(test, "timed") or hasattr(run.method_of(test), "timed"))
+              and any(word in run.short_name(test) for word in options.words or [""])]
+    if not chosen:
         parser.error("no timed test has such a name")
     if options.list:
-        print(*names, sep="\n")
+        print(*map(run.short_name, chosen), sep="\n")
         return 0
-    return int(run.main(["--exactly", *names]))
+    result = unittest.TextTestRunner(verbosity=2, resultclass=run.Result).run(unittest.TestSuite(chosen))
+    return 0 if result.wasSuccessful() else 1
 
 
 if __name__ == "__main__":
