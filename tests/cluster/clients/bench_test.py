@@ -21,7 +21,7 @@ class Bench(unittest.TestCase):
 
     def start(self, *flags):
         return processes.start([programs() / "bellwether-bench", "--cluster", "3", "--data-dir", self.directory.name,
-                                "--json", *flags], stdout=subprocess.PIPE, stderr=subprocess.PIPE)
+                                "--json", "--allow-quick", *flags], stdout=subprocess.PIPE, stderr=subprocess.PIPE)
 
     def run_to_its_end(self, *flags):
         child = self.start(*flags)
@@ -102,8 +102,8 @@ class Bench(unittest.TestCase):
 
     def test_without_a_member_says_so(self):
         address = f"127.0.0.1:{processes.free_port()}"
-        done = subprocess.run([programs() / "bellwether-bench", "--clusterip", address], capture_output=True, text=True,
-                              check=False, timeout=60)
+        done = subprocess.run([programs() / "bellwether-bench", "--allow-quick", "--clusterip", address],
+                              capture_output=True, text=True, check=False, timeout=60)
         self.assertEqual(3, done.returncode)
         self.assertIn(address, done.stderr)
 
@@ -113,7 +113,8 @@ class Bench(unittest.TestCase):
             [programs() / "bellwether-node", "--dev", "--myport", "0", "--secret", Access(self.addCleanup).secret],
             stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True))
         self.addCleanup(node.terminate)
-        done = subprocess.run([programs() / "bellwether-bench", "--clusterip", node.stdout.readline().split()[1]],
+        address = node.stdout.readline().split()[1]
+        done = subprocess.run([programs() / "bellwether-bench", "--allow-quick", "--clusterip", address],
                               capture_output=True, text=True, check=False, timeout=60)
         self.assertEqual(1, done.returncode)
         self.assertIn("--token", done.stderr)
