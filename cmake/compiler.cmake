@@ -25,6 +25,12 @@ target_compile_definitions(bellwether_compile_options INTERFACE BELLWETHER_VERSI
 if(BELLWETHER_SANITIZE)
   add_compile_options(-fsanitize=${BELLWETHER_SANITIZE} -fno-omit-frame-pointer -fno-sanitize-recover=all)
   add_link_options(-fsanitize=${BELLWETHER_SANITIZE})
+  # The undefined sanitizer's checks of pointers nearly double the compiler's time, and its other checks cost almost nothing.
+  # sanitized_layers.cmake turns them on again for the parsers, except for vptr, which concerns no input.
+  set(pointer_checks null,alignment,pointer-overflow,object-size)
+  if(BELLWETHER_SANITIZE_QUICKLY)
+    add_compile_options(-fno-sanitize=${pointer_checks},vptr)
+  endif()
 endif()
 
 # By default GCC begins to collect its garbage at 256 MiB, which every unit here exceeds while it parses. The machine code is the same.
@@ -35,7 +41,8 @@ if(BELLWETHER_FUZZ)  # what is compiled tells the fuzzer which way it went
 endif()
 
 # Most of the compiler's time goes into the templates of the libraries, which it parses, instantiates and optimizes anew in each
-# unit. So a target is one unit. The names in its anonymous namespaces must differ, for which each test file has its own namespace.
+# unit. So a target is one unit, and units.cmake joins targets. The names in a unit's anonymous namespaces must differ, for which each
+# test file has its own namespace.
 if(BELLWETHER_UNITY)
   set(CMAKE_UNITY_BUILD ON)
   set(CMAKE_UNITY_BUILD_BATCH_SIZE 0)

@@ -1,10 +1,7 @@
 # The layers that the client library is made of. The programs link the same objects, so nothing is compiled twice.
 set(library_layers base access protocol codec records transport settings client_attempts client library)
-# With a sanitizer these layers are optimized less: tests spend little time in them, and -Og saves a quarter of the compiler's time.
-set(outer_layers bucket_settings login_settings login producer node agent service http catalog consul dns grpc etcd syslog kafka
-  schema_base schema_avro schema_protobuf schema_json schema registry)
 
-# bellwether_layer(NAME SOURCES ... DEPENDS ...): one static library for one folder of src/.
+# bellwether_layer(NAME SOURCES ... DEPENDS ...): one static library for one folder of src/, which units.cmake may join with others.
 # Only the layers named in DEPENDS are linked, so the dependencies point one way; tests/layering checks the includes.
 # The target is ${layer_prefix}NAME. That prefix is empty but inside of another project (included.cmake).
 function(bellwether_layer name)
@@ -13,9 +10,6 @@ function(bellwether_layer name)
   list(TRANSFORM LAYER_DEPENDS PREPEND "${layer_prefix}")
   add_library(${target} STATIC ${LAYER_SOURCES})
   target_link_libraries(${target} PUBLIC bellwether_compile_options ${LAYER_DEPENDS} ${LAYER_LIBRARIES})
-  if(BELLWETHER_SANITIZE AND NOT BELLWETHER_FUZZ AND name IN_LIST outer_layers)
-    target_compile_options(${target} PRIVATE -Og)
-  endif()
   if(name IN_LIST library_layers)
     # With hidden names, code that fits into a shared library takes no more instructions than other code. A section for each
     # function lets the linker drop what only a node needs. GCC's unique symbols could not be made local in the static library.
@@ -36,4 +30,5 @@ endfunction()
 # through, such as the parser of a command line.
 function(bellwether_runs_once target)
   target_compile_options(${layer_prefix}${target} PRIVATE $<$<CONFIG:Release>:-O1>)
+  set_property(TARGET ${layer_prefix}${target} PROPERTY BELLWETHER_RUNS_ONCE ON)
 endfunction()

@@ -18,27 +18,40 @@ function(bellwether_test_code target)
   target_compile_options(${target} PRIVATE -fpch-preprocess)  # for ccache
 endfunction()
 
-# bellwether_test(NAME SOURCES ... DEPENDS ... [SHARDS N]): one GoogleTest program for one folder of tests/. ctest runs the
-# program as a whole, or as N parts side by side: a process for each of a thousand tests would cost more than the tests.
-# The tests find the project's files from its top folder.
-add_custom_target(unit_tests)
+# bellwether_test(NAME SOURCES ... DEPENDS ... [SHARDS N]): the suite of one folder of tests/. It is usually compiled into one of the
+# programs of units.cmake, but can always be built as a program of its own.
 function(bellwether_test name)
   cmake_parse_arguments(TEST "" "SHARDS" "SOURCES;DEPENDS" ${ARGN})
   add_executable(${name} ${TEST_SOURCES})
   target_link_libraries(${name} PRIVATE ${TEST_DEPENDS})
   bellwether_test_code(${name})
-  add_dependencies(unit_tests ${name})
-  if(NOT TEST_SHARDS)
-    set(TEST_SHARDS 1)
+  set_property(TARGET ${name} PROPERTY BELLWETHER_SHARDS ${TEST_SHARDS})
+  set_property(GLOBAL APPEND PROPERTY BELLWETHER_SUITES ${name})
+endfunction()
+
+# bellwether_run_in_ctest(PROGRAM): ctest runs the program as a whole, or as several shards side by side: a process for each of a
+# thousand tests would cost more than the tests. The tests find the project's files from its top folder.
+add_custom_target(unit_tests)
+function(bellwether_run_in_ctest name)
+  # A plain tools/test builds no benchmark, and so leaves out the benchmark's own tests.
+  if(name STREQUAL bench_test)
+    set(labels googletest bench)
+  else()
+    set(labels googletest)
+    add_dependencies(unit_tests ${name})
   endif()
-  foreach(shard RANGE 1 ${TEST_SHARDS})
+  get_property(shards TARGET ${name} PROPERTY BELLWETHER_SHARDS)
+  if(NOT shards)
+    set(shards 1)
+  endif()
+  foreach(shard RANGE 1 ${shards})
     math(EXPR index "${shard} - 1")
     set(test ${name}.${shard})
-    if(TEST_SHARDS EQUAL 1)
+    if(shards EQUAL 1)
       set(test ${name})
     endif()
     add_test(NAME ${test} COMMAND ${name} --gtest_brief=1 WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
-    set_tests_properties(${test} PROPERTIES LABELS googletest TIMEOUT 600
-      ENVIRONMENT "GTEST_TOTAL_SHARDS=${TEST_SHARDS};GTEST_SHARD_INDEX=${index}")
+    set_tests_properties(${test} PROPERTIES LABELS "${labels}" TIMEOUT 1800
+      ENVIRONMENT "GTEST_TOTAL_SHARDS=${shards};GTEST_SHARD_INDEX=${index}")
   endforeach()
 endfunction()

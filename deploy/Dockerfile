@@ -10,7 +10,7 @@ FROM $BUILDER AS build
 USER root
 COPY . /src
 WORKDIR /src
-# A compiler needs up to 2 GiB, and by default one runs on each core. With less memory, pass --build-arg JOBS=1.
+# By default, the number of compilers follows the cores and the free memory.
 ARG JOBS
 RUN if [ -e tools/archive ]; then \
     tools/toolchain && tools/setup && apt-get install --yes --no-install-recommends dpkg-dev nasm && tools/archive .; fi

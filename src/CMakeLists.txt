@@ -1,7 +1,8 @@
 # The commit has a library of its own, so that a new commit compiles one line, and links only the programs that print it.
 set(version_source ${CMAKE_CURRENT_BINARY_DIR}/version.cpp)
 add_custom_target(version_source BYPRODUCTS ${version_source} COMMENT "Looking up the commit" VERBATIM
-  COMMAND ${CMAKE_COMMAND} -DSOURCES=${PROJECT_SOURCE_DIR} -DOUTPUT=${version_source} -P ${PROJECT_SOURCE_DIR}/cmake/version.cmake)
+  COMMAND ${CMAKE_COMMAND} -DSOURCES=${PROJECT_SOURCE_DIR} -DBUILD_TYPE=$<CONFIG> -DOUTPUT=${version_source}
+    -P ${PROJECT_SOURCE_DIR}/cmake/version.cmake)
 bellwether_layer(version SOURCES ${version_source})
 set_target_properties(version PROPERTIES UNITY_BUILD OFF)
 

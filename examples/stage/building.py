@@ -40,8 +40,8 @@ def build(*command: object, advice: str = "", **variables: str) -> None:
 def built_in_checkout(target: str) -> pathlib.Path:
     assert CHECKOUT
     print(f"--- Building {target}. The first time takes minutes.", flush=True)
-    build(CHECKOUT / "tools/build", "release", target, advice=f"{CHECKOUT}/tools/setup installs what it needs.")
-    return CHECKOUT / "build/release/bin" / target
+    build(CHECKOUT / "tools/build", "quick", target, advice=f"{CHECKOUT}/tools/setup installs what it needs.")
+    return CHECKOUT / "build/quick/bin" / target
 
 
 def node_program() -> pathlib.Path:

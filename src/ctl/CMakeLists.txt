@@ -9,8 +9,8 @@ target_link_libraries(ctl_schemas PUBLIC registry_state transport nlohmann_json:
 # bellwether-bench uses a saved login, too.
 add_library(ctl_login STATIC defaults.cpp access/login_relay.cpp access/login_renewal.cpp access/private_file.cpp access/saved_login.cpp)
 target_link_libraries(ctl_login PRIVATE ctl_decisions storage transport PUBLIC settings)
-add_executable(bellwetherctl
-  command_hint.cpp commands.cpp common_flags.cpp confirmation.cpp http_calls.cpp input.cpp main.cpp options.cpp output.cpp
+add_library(ctl STATIC
+  command_hint.cpp commands.cpp common_flags.cpp confirmation.cpp http_calls.cpp input.cpp options.cpp output.cpp
   progress_line.cpp table.cpp terminal.cpp
   access/access_commands.cpp access/access_options.cpp access/proxy_command.cpp access/revoke_command.cpp access/secret_command.cpp
   access/login_command.cpp access/seen_names.cpp
@@ -34,7 +34,10 @@ add_executable(bellwetherctl
   topics/message_line.cpp topics/message_printer.cpp topics/tail_command.cpp topics/topic_commands.cpp topics/topic_export.cpp topics/topic_file.cpp
   topics/topic_import.cpp topics/topic_options.cpp topics/topic_restore.cpp topics/topic_schema_restore.cpp
   topics/topic_writer.cpp topics/transactions_command.cpp)
-target_link_libraries(bellwetherctl PRIVATE ctl_decisions ctl_login ctl_schemas bucket backup client json_input records redrive settings storage version nlohmann_json::nlohmann_json)
+target_link_libraries(ctl PUBLIC ctl_decisions ctl_login ctl_schemas bucket backup client json_input records redrive settings storage version nlohmann_json::nlohmann_json)
+add_executable(bellwetherctl main.cpp)
+target_link_libraries(bellwetherctl PRIVATE ctl)
+bellwether_runs_once(ctl)
 bellwether_runs_once(ctl_decisions)
 bellwether_runs_once(ctl_login)
 bellwether_runs_once(ctl_schemas)

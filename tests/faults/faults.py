@@ -142,7 +142,7 @@ def listed(counter):
 
 def read_arguments():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--bin", default="build/release/bin", help="the folder of the programs (default: %(default)s)")
+    parser.add_argument("--bin", default="build/quick/bin", help="the folder of the programs (default: %(default)s)")
     parser.add_argument("--minutes", type=float, default=1, help="how long (default: %(default)s)")
     parser.add_argument("--nodes", type=int, default=3, choices=range(3, 8), help="how many (default: %(default)s)")
     parser.add_argument("--seed", type=int, default=random.randrange(1_000_000_000), help="of the order of the faults")

@@ -11,7 +11,7 @@ import unittest
 
 TOP = pathlib.Path(__file__).resolve().parents[2]
 OWN_FILES = ("tools/lint", "tools/harness/changes.py", "tools/harness/compile_flags.py", "tools/harness/includes.py")
-UNITY = "build/release/src/CMakeFiles/node.dir/Unity/unity_0_cxx.cxx"
+UNITY = "build/quick/src/CMakeFiles/node.dir/Unity/unity_0_cxx.cxx"
 CLANG_TIDY = shutil.which("clang-tidy-22")
 JSONSCHEMA = pathlib.Path("/usr/bin/jsonschema")
 OPENAPI_SCHEMAS = pathlib.Path("/usr/share/openapi-specification")
@@ -124,7 +124,7 @@ class Lint(unittest.TestCase):
         self.write("src/node/new.hpp", "")
         self.write(UNITY, f'#include "{self.top}/src/node/new.cpp"\n')
         command = "c++ -DNAME=1 -I/own -isystem /library -O3 -Wno-tsan -include /b/cmake_pch.hxx -std=c++20 -c x.cxx"
-        self.write("build/release/compile_commands.json",
+        self.write("build/quick/compile_commands.json",
                    json.dumps([{"directory": "/", "command": command, "file": str(self.top / UNITY)}]))
         self.install("clang-tidy-22")
         given = self.lint().stdout
@@ -135,7 +135,7 @@ class Lint(unittest.TestCase):
         self.write("src/plain.cpp", '#include "src/plain.hpp"\n')
         self.write("src/box.hpp", "template <typename T> struct Box {};\n")
         self.write("src/boxes.cpp", '#include "src/box.hpp"\nBox<int> box;\n')
-        self.write("build/release/compile_commands.json", "[]")
+        self.write("build/quick/compile_commands.json", "[]")
         self.install("clang-tidy-22")
         groups = {frozenset(re.findall(r"src/(\w+\.[ch]pp)", line)): "-analyzer-opt-analyze-headers" in line
                   for line in self.lint().stdout.splitlines() if line.startswith("clang-tidy-22 ")}
@@ -146,7 +146,7 @@ class Lint(unittest.TestCase):
         self.write("src/one.cpp", '#include "old.hpp"')
         self.write("src/old.hpp", "")
         self.exempt(*OWN_FILES, "src/old.hpp")
-        self.write("build/release/compile_commands.json", "[]")
+        self.write("build/quick/compile_commands.json", "[]")
         calls, finding = self.top.parent / "calls", self.top.parent / "finding"
         self.install("clang-tidy-22")
         (self.programs / "clang-tidy-22").write_text(f"#!/bin/sh\necho >>{calls}\n[ ! -e {finding} ] || echo wrong\n")
@@ -168,7 +168,7 @@ class Lint(unittest.TestCase):
             self.write(name, "")
         self.write("tools/changed-files", f"#!/bin/sh\nprintf '%s\\n' {' '.join(changed)}\n")
         (self.top / "tools/changed-files").chmod(0o755)
-        self.write("build/release/compile_commands.json", "[]")
+        self.write("build/quick/compile_commands.json", "[]")
         self.install("clang-tidy-22")
         said = self.lint("--changed", "HEAD").stdout
         self.assertCountEqual(changed[:300], re.findall(r'"name": "(.+?)"', said))
@@ -181,7 +181,7 @@ class Lint(unittest.TestCase):
                  "high/boxes.cpp": '#include "low/box.hpp"', "high/far.cpp": ""}
         for name, text in files.items():
             self.write(f"src/{name}", text)
-        self.write("build/release/compile_commands.json",
+        self.write("build/quick/compile_commands.json",
                    json.dumps([{"command": f"c++ -I{self.top}/src", "file": f"{self.top}/src/high/near.cpp"}]))
         calls = self.top.parent / "calls"
         self.install("clang-tidy-22")
@@ -197,7 +197,7 @@ class Lint(unittest.TestCase):
     @unittest.skipUnless(CLANG_TIDY, "needs clang-tidy-22")
     def test_clang_tidy_runs_the_checks_of_its_configuration_file(self):
         (self.programs / "clang-tidy-22").symlink_to(CLANG_TIDY)
-        self.write("build/release/compile_commands.json", "[]")
+        self.write("build/quick/compile_commands.json", "[]")
         self.write("src/wrong.cpp", "double half(int n) { return 1.0 * (n / 2); }\n"
                                     "int null() { int* p = nullptr; return *p; }\n"
                                     "void leak() { new int; }\n")

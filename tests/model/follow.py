@@ -32,7 +32,7 @@ def follow(simulator: pathlib.Path, folder: str, seed: int) -> tuple[list[str], 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--simulator", type=pathlib.Path,
-                        default=MODEL.parents[2] / "build/release/bin/bellwether-simulate")
+                        default=MODEL.parents[2] / "build/quick/bin/bellwether-simulate")
     parser.add_argument("--seeds", type=int, nargs=2, default=[1, 200], metavar=("FIRST", "LAST"))
     options = parser.parse_args()
     if not shutil.which("spin"):

@@ -13,7 +13,7 @@ TOP = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(TOP / "tools"))
 from harness.cluster import Cluster  # noqa: E402
 
-BUILD = pathlib.Path(os.environ.get("BELLWETHER_BUILD", TOP / "build/release"))
+BUILD = pathlib.Path(os.environ.get("BELLWETHER_BUILD", TOP / "build/quick"))
 PROGRAMS = pathlib.Path(os.environ.get("BELLWETHER_BIN", BUILD / "bin"))
 USER = TOP / "tests/shipping/user"
 MAJOR, MINOR, PATCH = map(int, re.findall(r"#define \w+ (\d+)", (TOP / "include/bellwether/version.hpp").read_text()))

@@ -1,22 +1,55 @@
-"""What `tools/test --changed` selects in this project, by the configured build in BELLWETHER_BUILD."""
+"""What `tools/test --changed` selects in this project, and what an edit compiles."""
 import collections
-import os
 import pathlib
+import subprocess
+import tempfile
 import unittest
 
 from harness.selection import LABELS, SELF_CONTAINED, TOP, Selector
 from subjects import SUBJECTS
 
 
-class Selection(unittest.TestCase):
+class Configured(unittest.TestCase):
+    """The tests share a build with the class's `option`, which is configured but never compiled."""
+
     @classmethod
     def setUpClass(cls):
-        cls.selector = Selector(pathlib.Path(os.environ["BELLWETHER_BUILD"]))
+        cls.build = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
+        subprocess.run(["cmake", "--preset", "quick", "-B", cls.build, cls.option], cwd=TOP, check=True,
+                       stdout=subprocess.DEVNULL)
+        cls.selector = Selector(cls.build)
 
     def check(self, path, selected, left_out):
         """The names are those of programs and of classes."""
         names = {test.name.removeprefix("cluster.").partition(".")[0] for test in self.selector.select([path])}
         self.assertEqual(set(selected.split()), names & {*selected.split(), *left_out.split()})
+
+
+class Edits(Configured):
+    option = "-DBELLWETHER_EDITED=src/election/bully.cpp;src/api/dns/limits.hpp;tests/unit/base/join_test.cpp"
+
+    def compiled_for(self, program):
+        """Returns the targets whose object files the program needs."""
+        inputs = subprocess.check_output(["ninja", "-t", "inputs", program], cwd=self.build, text=True).split()
+        return {name.partition("CMakeFiles/")[2].partition(".dir/")[0] for name in inputs if name.endswith(".o")}
+
+    def test_a_unit_without_an_edit_stays_whole(self):
+        self.assertEqual({"base", "base_test"}, self.compiled_for("base_test"))
+        self.check("src/api/kafka/fetch/fetch.cpp", "kafka_tests KafkaFetch", "kafka_test api_tests simulator")
+
+    def test_an_edited_source_separates_the_layers_of_its_unit(self):
+        self.assertEqual({"base", "election", "election_test"}, self.compiled_for("election_test"))
+
+    def test_so_does_an_edited_header(self):
+        self.assertIn("dns", self.compiled_for("dns_test"))
+        self.assertNotIn("agent", self.compiled_for("dns_test"))
+
+    def test_an_edited_test_selects_only_its_own_suite(self):
+        self.check("tests/unit/base/join_test.cpp", "base_test", "client_tests transport_test core_tests")
+
+
+class Selection(Configured):
+    option = "-DBELLWETHER_UNITY=OFF"
 
     def test_a_front_end_selects_only_its_own_tests(self):
         self.check("src/api/kafka/fetch/fetch.cpp", "kafka_test KafkaFetch documents",

@@ -26,8 +26,9 @@ class Version(unittest.TestCase):
                    "-c", "tag.gpgSign=false", *words]
         return subprocess.run(command, cwd=self.top, check=True, capture_output=True, text=True).stdout
 
-    def suffix(self, sources):
-        subprocess.run(["cmake", f"-DSOURCES={sources}", f"-DOUTPUT={self.output}", "-P", SCRIPT], check=True)
+    def suffix(self, sources, build_type="Release"):
+        subprocess.run(["cmake", f"-DSOURCES={sources}", f"-DBUILD_TYPE={build_type}", f"-DOUTPUT={self.output}",
+                        "-P", SCRIPT], check=True)
         return re.search(r'BELLWETHER_VERSION "(.*)"', self.output.read_text())[1]
 
     def test_names_the_commit_and_uncommitted_changes(self):
@@ -35,6 +36,11 @@ class Version(unittest.TestCase):
         self.assertEqual(f" (commit {commit})", self.suffix(self.top))
         (self.top / "file").write_text("second")
         self.assertEqual(f" (commit {commit}, modified)", self.suffix(self.top))
+
+    def test_a_quick_build_says_so(self):
+        self.assertEqual(f" (commit {self.git('rev-parse', 'HEAD')[:8]}, quick build)", self.suffix(self.top, "Quick"))
+        (self.top / "unpacked").mkdir()
+        self.assertEqual(" (quick build)", self.suffix(self.top / "unpacked", "Quick"))
 
     def test_the_same_commit_leaves_the_file_untouched(self):
         first, second = [(self.suffix(self.top), self.output.stat().st_mtime_ns) for _ in range(2)]

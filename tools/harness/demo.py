@@ -196,7 +196,7 @@ def options():
     parser.add_argument("--interval", type=float, default=4, help="seconds from round to round (default: %(default)s)")
     parser.add_argument("--keep", action="store_true", help="keep the nodes' data and logs and say where they are")
     parser.add_argument("--no-setup", action="store_true", help="do not look for missing packages")
-    parser.add_argument("--bin", default="build/release/bin", help="use the programs in this folder, build nothing")
+    parser.add_argument("--bin", default="build/quick/bin", help="use the programs in this folder, build nothing")
     return parser.parse_args()
 
 

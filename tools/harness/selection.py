@@ -1,6 +1,6 @@
 """Selects the tests that a change can affect, for `tools/test --changed`.
 
-    tools/changed-files | PYTHONPATH=tools python3 -m harness.selection build/release
+    tools/changed-files | PYTHONPATH=tools python3 -m harness.selection build/quick
 
 The build has to be configured, but not compiled. The output has two lines: the targets to build, and the numbers of the
 tests in ctest. The selection errs towards more tests, and a file that no rule knows selects them all.
@@ -27,7 +27,6 @@ LABELS = {
                      ".clang-tidy"), {"lint"}),
     **dict.fromkeys(("include", "src/library", "packaging", "docs/library.md", "tests/shipping", "tools/abi",
                      "tools/reference"), {"shipping"}),
-    **dict.fromkeys(("tests/instructions", "tools/micro_bench"), {"instructions"}),
     "tests/fuzz": {"fuzz"},
     **dict.fromkeys(("tests/simulation/seeds", ".ci/landing"), {"few-seeds"}),
     **dict.fromkeys(("tests/cluster/run.py", "tests/cluster/folders.py"), {"ordinary"}),
@@ -35,8 +34,9 @@ LABELS = {
 # Files here matter only to the tests that compile, import or read them, and to the checks that always run.
 SELF_CONTAINED = ("docs/internals", "tests/faults", "tests/layering", "tests/measure", "tests/mutants",
                   "tests/simulation", "tests/unit", "tools/lint-exempt.txt", "tools/memory_folder",
-                  "tools/simulate", "tools/landing", "tests/cluster/slow.txt", "tests/model")
-TARGETS = {"cluster": {"cluster_programs"}, "fuzz": {"fuzzers"}, "instructions": {"bellwether-micro-load"},
+                  "tools/simulate", "tools/landing", "tests/cluster/slow.txt", "tests/model", "tests/instructions",
+                  "tools/micro_bench")
+TARGETS = {"cluster": {"cluster_programs"}, "fuzz": {"fuzzers"},
            "shipping": {"cluster_programs", "bellwether_static", "bellwether_shared"}}
 
 

@@ -20,7 +20,7 @@ bellwether_layer(kafka
   DEPENDS service base access protocol state records transport
   LIBRARIES bellwether_re2)
 
-# Consumer groups and share groups are more than half of this layer, and compile beside the rest.
+# Consumer groups and share groups are more than half of this layer. In a release build they compile beside the rest.
 get_target_property(sources kafka SOURCES)
 set_target_properties(kafka PROPERTIES UNITY_BUILD_MODE GROUP)
 set_source_files_properties(${sources} PROPERTIES UNITY_GROUP others)

@@ -47,7 +47,9 @@ class WhatIsTyped(SharedClusterTest):
 class Version(unittest.TestCase):
     def test_names_the_commit_of_a_checkout(self):
         top = pathlib.Path(__file__).resolve().parents[3]
-        commit = r" \(commit [0-9a-f]{8,}(, modified)?\)" if (top / ".git").exists() else ""
+        notes = [r"commit [0-9a-f]{8,}(, modified)?"] if (top / ".git").exists() else []
+        notes += ["quick build"] if programs().resolve().parent.name == "quick" else []
+        commit = rf" \({', '.join(notes)}\)" if notes else ""
         for name in ("bellwether-node", "bellwetherctl", "bellwether-producer", "bellwether-bench"):
             level = r" \(level \d+\)" if name in ("bellwether-node", "bellwetherctl") else ""
             printed = subprocess.check_output([programs() / name, "--version"], text=True, timeout=60)

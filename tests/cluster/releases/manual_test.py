@@ -95,7 +95,7 @@ class Manual(unittest.TestCase):
             self.write(name, "precious")
         # Beside other tests a node may get no processor for a while, which must cause no election. The setting is in a
         # wrapper, because the examples ignore the shell's variables.
-        node = self.write("build/release/bin/bellwether-node",
+        node = self.write("build/quick/bin/bellwether-node",
                           f'#!/bin/sh\nexec "{programs().resolve()}/bellwether-node" --heartbeat 300 "$@"\n')
         node.chmod(0o755)
         self.path = f"{node.parent}:{programs().resolve()}:{os.environ['PATH']}"
@@ -120,7 +120,7 @@ class Manual(unittest.TestCase):
             self.assertTrue(os.access(TOP / tool, os.X_OK))
             (self.folder / tool).symlink_to("/bin/true")
         for program in ("bellwetherctl", "bellwether-producer"):
-            link = self.folder / "build/release/bin" / program
+            link = self.folder / "build/quick/bin" / program
             link.symlink_to(programs().resolve() / program)
         outputs = self.check([Step(NAME_REAL_DATA, ""), *steps_of("README.md")], os.environ["PATH"])
         self.assertEqual(7, len(outputs[3].splitlines()), "a message is printed twice")

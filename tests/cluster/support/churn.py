@@ -275,7 +275,7 @@ class Removed(Exception):
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--bin", default="build/release/bin", help="the folder of the programs (default: %(default)s)")
+    parser.add_argument("--bin", default="build/quick/bin", help="the folder of the programs (default: %(default)s)")
     parser.add_argument("--minutes", type=float, default=10, help="of random changes (default: %(default)s)")
     parser.add_argument("--seed", type=int, default=random.randrange(1_000_000), help="of the order (default: a new one)")
     parser.add_argument("--evict-after", type=int, default=0, help="seconds, given to every node (default: never)")

@@ -24,6 +24,9 @@ void wait(StepMeter::Duration time) { steady += time; }
 
 class StepMeterTest : public testing::Test {
  protected:
+  // The current name is global, and an earlier test of the program may have left one.
+  static void SetUpTestSuite() { StepName().begin(); }
+
   std::string scrape() {
     metrics::Exposition exposition;
     meter.tell_metrics(exposition);
