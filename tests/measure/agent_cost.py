@@ -107,7 +107,7 @@ def idle_figures(cluster: AgentCluster, seconds: float) -> Figures:
 
 def rates(cluster: AgentCluster, seconds: float) -> Figures:
     command = [str(cluster.program("bellwether-bench")), "--clusterip", cluster.wait_for_leader().address, "--json",
-               "--topic", "measured", "--duration", str(seconds)]
+               "--topic", "measured", "--duration", str(seconds), "--allow-quick"]
     return {f"messages a second, {name}": json.loads(subprocess.check_output([*command, *flags]))["messages_per_s"]
             for name, flags in LOADS.items()}
 

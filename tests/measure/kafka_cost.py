@@ -66,7 +66,7 @@ class Stand:
     def bench(self, *flags: object, seconds: float | None = None) -> dict[str, float]:
         seconds = seconds or self.options.seconds
         line = [self.options.bin / "bellwether-bench", "--json", "--size", MESSAGE_BYTES, "--duration", seconds,
-                "--warm-up", seconds / 4, "--clusterip", self.leader.address,
+                "--warm-up", seconds / 4, "--clusterip", self.leader.address, "--allow-quick",
                 "--server-pid", ",".join(str(node.process.pid) for node in self.nodes), *flags]
         found = json.loads(subprocess.run([str(word) for word in line], check=True, stdout=subprocess.PIPE).stdout)
         return {"rate": found["messages_per_s"], "cpu_us": found["server_cpu_us_per_message"],

@@ -13,6 +13,7 @@ import sys
 import threading
 import time
 from collections.abc import Callable, Sequence
+from typing import Any
 
 sys.path[:0] = [str(pathlib.Path(__file__).resolve().parents[2] / folder) for folder in ("tools", "tests/cluster")]
 import folders  # noqa: E402
@@ -31,9 +32,22 @@ KAFKA_JVM = ["java", "-Xms1G", "-Xmx1G", "-XX:+UseG1GC", "-XX:MaxGCPauseMillis=2
 Servers = tuple[list[str], list[int]]  # addresses and processes
 
 
+class Parser(argparse.ArgumentParser):
+    """Refuses programs of the preset `quick`, whose figures would mislead."""
+
+    def parse_known_args(self, args: Any = None, namespace: Any = None) -> Any:
+        options, rest = super().parse_known_args(args, namespace)
+        node = options.bin / "bellwether-node"
+        if not options.allow_quick and node.exists() and b"quick build" in subprocess.check_output([node, "--version"]):
+            self.error(f"{node} is a quick build, which is not optimized. "
+                       "Measure the programs of `tools/build release`, or add --allow-quick")
+        return options, rest
+
+
 def parser_of(description: str) -> argparse.ArgumentParser:
-    parser = argparse.ArgumentParser(description=description, formatter_class=argparse.ArgumentDefaultsHelpFormatter)
+    parser = Parser(description=description, formatter_class=argparse.ArgumentDefaultsHelpFormatter)
     parser.add_argument("--bin", type=pathlib.Path, default="build/release/bin", help="the folder of the programs")
+    parser.add_argument("--allow-quick", action="store_true", help="also measure programs of the preset quick")
     return parser
 
 

@@ -1,7 +1,7 @@
 # Everything but main, so that the tests reach it.
 add_library(bench STATIC
   child_process.cpp cpu_time.cpp floor.cpp kafka_requests.cpp kafka_stream.cpp load.cpp measure.cpp measurement.cpp options.cpp
-  own_cluster.cpp packet_stream.cpp process_group.cpp readers.cpp report.cpp run.cpp
+  own_cluster.cpp packet_stream.cpp process_group.cpp quick_builds.cpp readers.cpp report.cpp run.cpp
   peers/comparison.cpp peers/comparison_report.cpp peers/figures.cpp peers/peer.cpp peers/peer_cluster.cpp peers/versus.cpp)
 target_include_directories(bench PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
 target_link_libraries(bench PUBLIC client PRIVATE records settings version nlohmann_json::nlohmann_json)

@@ -174,7 +174,7 @@ settings::Command define(Options& options, Texts& texts) {
           "An append counts when it is acknowledged, which means that it is on the disks of a majority.\n"
           "Latency runs from the send (closed loop) or its scheduled time (open loop) to the response.\n"
           "Exit status: 0 all messages were acknowledged, 1 some were not or a node of --cluster failed,\n"
-          "2 usage error, 3 no member reachable, 4 a program that --vs needs is not installed.\n\n"
+          "2 usage error or a quick build, 3 no member reachable, 4 a program that --vs needs is missing.\n\n"
           "  bellwether-bench --cluster 3                                one message at a time\n"
           "  bellwether-bench --cluster 3 --connections 4 --window 256   many in flight\n"
           "  bellwether-bench --cluster 3 --connections 4 --window 8 --batch 1000 --json\n"
@@ -193,6 +193,9 @@ settings::Command define(Options& options, Texts& texts) {
       {.names = "--floor",
        .help = "after the load, measure one sync plus two loopback round trips, and compare that with p50",
        .reader = settings::into_switch(options.floor)});
+  bench.flags.push_back({.names = "--allow-quick",
+                         .help = "also measure programs of the preset quick, which are not optimized",
+                         .reader = settings::into_switch(options.allows_quick)});
   bench.flags.push_back({.names = "--json",
                          .help = "the result as one line of JSON",
                          .reader = settings::into_switch(options.json)});

@@ -50,6 +50,7 @@ struct Options {
   std::vector<pid_t> servers;        // whose CPU time is counted
   bool floor = false;                // measure what the machine takes for one message at the least, too
   bool json = false;
+  bool allows_quick = false;
 };
 
 struct ParsedOptions {

@@ -21,6 +21,14 @@ constexpr std::chrono::seconds together_within{30};
 constexpr milliseconds answer_within{2000};
 constexpr milliseconds asked_every{20};
 
+void wait_a_moment() {
+  asio::io_context io(1);
+  asio::steady_timer timer(io, asked_every);
+  timer.wait();
+}
+
+}  // namespace
+
 std::optional<StatusAnswer> ask_for_status(const std::string& address) {
   asio::io_context io(1);
   std::optional<StatusAnswer> status;
@@ -32,14 +40,6 @@ std::optional<StatusAnswer> ask_for_status(const std::string& address) {
   io.run();
   return status;
 }
-
-void wait_a_moment() {
-  asio::io_context io(1);
-  asio::steady_timer timer(io, asked_every);
-  timer.wait();
-}
-
-}  // namespace
 
 Result<std::unique_ptr<Cluster>> Cluster::start(const OwnCluster& options) {
   auto group = ProcessGroup::make(options.parent_directory);

@@ -5,6 +5,7 @@
 #include <sys/types.h>
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -12,8 +13,12 @@
 #include "base/result.hpp"
 #include "options.hpp"
 #include "process_group.hpp"
+#include "protocol/packets.hpp"
 
 namespace bellwether::bench {
+
+// Returns nullopt if the node gives no status within two seconds.
+std::optional<StatusAnswer> ask_for_status(const std::string& address);
 
 class Cluster {
  public:

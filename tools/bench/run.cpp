@@ -9,6 +9,7 @@
 #include "interruptible_loop.hpp"
 #include "measure.hpp"
 #include "own_cluster.hpp"
+#include "quick_builds.hpp"
 #include "report.hpp"
 
 namespace bellwether::bench {
@@ -16,6 +17,7 @@ namespace {
 
 constexpr int all_acknowledged = 0;
 constexpr int not_all_acknowledged = 1;
+constexpr int quick_build = 2;
 constexpr int nobody_reached = 3;
 
 int not_done(const std::string& why, int status = not_all_acknowledged) {
@@ -37,6 +39,8 @@ int run(const Options& options) {
     members = own->addresses();
     servers = own->processes();
   }
+  if (const Result<void> checked = refuse_quick_builds(options, members); !checked)
+    return not_done(checked.error().what, quick_build);
 
   const auto measured = measure(loop, members, servers, options.load);
   if (own && !loop.is_interrupted()) {

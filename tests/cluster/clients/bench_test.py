@@ -1,6 +1,7 @@
 """The load generator, with a cluster of its own."""
 import json
 import pathlib
+import re
 import shutil
 import signal
 import subprocess
@@ -99,6 +100,14 @@ class Bench(unittest.TestCase):
                               capture_output=True, text=True, check=False, timeout=60)
         self.assertEqual(4, done.returncode)
         self.assertIn("apt-get install golang-go golang-etcd-server-dev", done.stderr)
+
+    def test_measures_a_quick_build_only_if_asked(self):
+        is_quick = b"quick build" in subprocess.check_output([programs() / "bellwether-node", "--version"])
+        done = subprocess.run([programs() / "bellwether-bench", "--cluster", "1", "--data-dir", self.directory.name,
+                               "--duration", "0.1"], capture_output=True, text=True, check=False, timeout=120)
+        self.assertEqual(2 if is_quick else 0, done.returncode, done.stderr)
+        self.assertEqual(is_quick, bool(re.search("the node at .* is a quick build.*--allow-quick", done.stderr)))
+        self.assert_nothing_is_left()
 
     def test_without_a_member_says_so(self):
         address = f"127.0.0.1:{processes.free_port()}"

@@ -17,6 +17,7 @@
 #include "peers/comparison_report.hpp"
 #include "peers/peer.hpp"
 #include "peers/peer_cluster.hpp"
+#include "quick_builds.hpp"
 
 namespace bellwether::bench {
 namespace {
@@ -91,6 +92,7 @@ class Rounds {
   Result<void> own_turn() {
     auto cluster = Cluster::start(*options().own);
     if (!cluster) return tl::unexpected(cluster.error());
+    if (auto checked = refuse_quick_builds(options(), (*cluster)->addresses()); !checked) return checked;
     const Versus& versus = *options().versus;
     const auto measure_ours = [&](const LoadOptions& load) -> Result<Figures> {
       if (versus.is_of_store()) {
