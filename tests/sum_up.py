@@ -81,7 +81,7 @@ def commands_to_repeat(test: xml.Element, preset: str) -> dict[str, list[str]]:
                    for method in failed_methods(said)]
         return {method: [*run, method] for method in methods or [rest]}
     cases = re.findall(r"^\[  FAILED  \] ([\w/]+\.[\w/]+)", said, re.MULTILINE)
-    if cases and program.endswith("_test"):
+    if cases and program.endswith(("_test", "_tests")):
         return {case: [f"build/{preset}/bin/{program}", f"--gtest_filter={case}"] for case in cases}
     return {name: ["ctest", "--preset", preset, "-R", f"^{name}$"]}
 

@@ -1,4 +1,4 @@
-# Runs tools/test --ci for each pull request and each push to main. The parts that --ci only samples run in full once a week.
+# Runs tools/test --ci for each pull request and each push to main. The parts that --ci leaves out run once a week.
 name: checks
 
 on:
@@ -19,10 +19,11 @@ jobs:
       matrix:
         options: >-
           ${{ fromJSON((github.event_name == 'push' || github.event_name == 'pull_request') && '["--ci"]' ||
-          '["--part lint", "--part seeds", "--part model", "--part upgrades", "--part thorough", "--part mutants", "--part asan"]') }}
+          '["--part lint", "--part release", "--part seeds", "--part model", "--part upgrades", "--part thorough",
+          "--part mutants", "--part asan"]') }}
     runs-on: ubuntu-latest
     container:
-      image: debian:12
+      image: docker.io/library/debian:12
       # The tests create network namespaces and mount file systems. They also kill processes, which an init process has to reap.
       options: --init --privileged
     steps:
@@ -41,5 +42,5 @@ jobs:
           path: ~/.cache
           key: checks ${{ matrix.options }} ${{ github.sha }}
           restore-keys: checks ${{ matrix.options }}
-      - run: tools/setup && tools/toolchain --tests
+      - run: tools/toolchain --tests && tools/setup
       - run: tools/test ${{ matrix.options }}

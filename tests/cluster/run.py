@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Runs the cluster tests: all of them, or those whose name contains one of the words given.
 
-    BELLWETHER_BIN=build/release/bin python3 tests/cluster/run.py [WORD...]
+    BELLWETHER_BIN=build/quick/bin python3 tests/cluster/run.py [WORD...]
     python3 tests/cluster/run.py --list            the tests as ctest knows them, and their labels
     python3 tests/cluster/run.py --exactly NAME    one of these, or one method of such a class
 
@@ -16,14 +16,11 @@ import unittest
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path[:0] = [str(HERE), str(HERE.parent / "measure"), str(HERE.parents[1] / "tools")]
 import folders  # noqa: E402
-from harness.shares import share_of  # noqa: E402
 from slow import is_essential, slow_tests  # noqa: E402
 from subjects import subjects_of  # noqa: E402
 
 folders.add_to_path()
 SKIPPED = 77
-# tools/test --ci runs one share of the thorough tests.
-SHARES = 10
 # ctest starts this program hundreds of times, and each would compile the same modules where PYTHONDONTWRITEBYTECODE is set.
 sys.dont_write_bytecode = False
 
@@ -77,10 +74,7 @@ def traits(test):
     """Returns the test's labels in ctest."""
     labels = [name for name in ("alone", "thorough", "upgrade", "go", "vm")
               if getattr(test, name, False) or getattr(method_of(test), name, False)]
-    if "thorough" in labels:
-        if "vm" not in labels:
-            labels.append(f"share-{share_of(name_in_ctest(test), SHARES)}")
-    elif "upgrade" not in labels:
+    if "thorough" not in labels and "upgrade" not in labels:
         labels.append("ordinary")
         # Go compiles for minutes with an empty cache, whatever the last measurement says.
         if "go" in labels or name_in_ctest(test) in slow_tests():

@@ -1,9 +1,10 @@
 #!/usr/bin/env python3
 """Says which cluster tests plain tools/test runs, and rewrites slow.txt from the times of ctest's runs.
 
-    tools/test --ci && python3 tests/cluster/slow.py [build/release]
+    tools/test --ci && python3 tests/cluster/slow.py [build/quick]
 """
 import functools
+import math
 import pathlib
 import re
 import subprocess
@@ -13,6 +14,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 TOP = HERE.parents[1]
 LIST = HERE / "slow.txt"
 SLOW_S = 10
+VERY_SLOW_S = 60
 MANUAL_CLASSES = ["Manual", "Readme"]
 
 
@@ -39,14 +41,15 @@ def main(build: pathlib.Path) -> None:
     costs = (build / "Testing/Temporary/CTestCostData.txt").read_text()
     seconds = {name: float(cost) for name, cost in re.findall(r"^cluster\.(\S+) [1-9]\d* (\S+)$", costs, re.MULTILINE)}
     slow = {name for name in names if (seconds[name] > SLOW_S if name in seconds else name in slow_tests())}
-    # Each guarantee keeps its quickest test.
+    # Each guarantee keeps its quickest test, unless even that is very slow.
     for classes in classes_by_guarantee():
         tests = sorted(name for name in names if name.partition(".")[0] in classes)
-        if tests and slow.issuperset(tests):
-            slow.remove(min(tests, key=lambda name: seconds.get(name, float("inf"))))
+        quickest = min(tests, key=lambda name: seconds.get(name, math.inf), default="")
+        if slow.issuperset(tests) and seconds.get(quickest, math.inf) <= VERY_SLOW_S:
+            slow.remove(quickest)
     LIST.write_text("".join(f"{name}\n" for name in sorted(slow)))
     print(f"{LIST.name} names {len(slow)} of {len(names)} tests")
 
 
 if __name__ == "__main__":
-    main(pathlib.Path(sys.argv[1]) if sys.argv[1:] else TOP / "build/release")
+    main(pathlib.Path(sys.argv[1]) if sys.argv[1:] else TOP / "build/quick")

@@ -1,6 +1,7 @@
 """Runs tools/test and tools/landing in a small repository, with stand-ins for the programs that build and test."""
 import os
 import pathlib
+import re
 import shutil
 import subprocess
 import tempfile
@@ -59,15 +60,23 @@ class Runner(unittest.TestCase):
         self.shell("git add . && git -c user.name=test -c user.email=test@example.com commit --quiet -m change")
         return self.shell("git rev-parse HEAD").strip()
 
-    def test_landings_alternate_between_the_mutants_and_an_upgrade(self) -> None:
+    def test_every_landing_runs_the_same_parts_on_two_builds(self) -> None:
         said = self.shell("tools/test --ci")
         self.assertIn(f"tools/lint --changed {self.base}", said)
-        self.assertIn(f"--changed {self.base} --limit 20", said)
-        self.assertNotIn("upgrade", said)
+        self.assertEqual(["asan-quick", "quick"], re.findall(r"^tools/build (\S+)", said, re.MULTILINE))
+        self.assertIn("tests/model/follow.py", said)
+        self.assertNotRegex(said, "upgrade|tools/mutants|instructions")
         self.assertTrue((self.top / "build/tested").exists())
-        said = self.shell("tools/landing start HEAD && tools/landing start HEAD && tools/test --ci")
-        self.assertRegex(said, rf"\d:\d\d  upgrade from {self.release}\n")
-        self.assertNotIn("tools/mutants --share", said)
+        self.write("src/format.hpp", "constexpr std::uint32_t log_version = 7;\n")
+        next_said = self.shell("tools/landing start HEAD && tools/landing start HEAD && tools/test --ci")
+        self.assertEqual(*(re.findall(r"^== (.*) \(", one, re.MULTILINE) for one in (said, next_said)))
+
+    def test_all_runs_what_ci_leaves_out(self) -> None:
+        said = self.shell("tools/test --part release --part model --part upgrades --part thorough --part mutants")
+        for words in ("instructions", "tests/model/check.py", "tools/mutants change_before", "tools/mutants \n"):
+            self.assertIn(words, said)
+        for label in ("upgrade", "thorough"):
+            self.assertRegex(said, f"ctest --preset release .* --label-regex {label}\n")
 
     def test_only_the_previous_release_is_built(self) -> None:
         newest = self.base[:8]
@@ -76,17 +85,11 @@ class Runner(unittest.TestCase):
         self.assertIn(f"upgrade from {newest}", said)
         self.assertEqual([newest], os.listdir(self.top / "build/releases"))
 
-    def test_the_model_always_follows_runs_but_is_searched_only_after_a_change(self) -> None:
-        said = self.shell("tools/test --ci")
-        self.assertIn("tests/model/follow.py", said)
-        self.assertNotIn("tests/model/check.py", said)
-        self.write("tests/model/consensus.pml", "")
-        self.commit()
-        self.assertIn("tests/model/check.py", self.shell("tools/test --ci"))
-
-    def test_a_new_format_always_gets_the_upgrade(self) -> None:
-        self.write("src/format.hpp", "constexpr std::uint32_t log_version = 7;\n")
-        self.assertEqual(f"{self.release}\n", self.shell("tools/landing upgrade"))
+    def test_the_upgrade_takes_programs_that_are_given(self) -> None:
+        self.write("bin/ctest", '#!/bin/sh\necho "old: $BELLWETHER_OLD_BIN"\ncp report.xml "$4"\n')
+        said = self.shell("BELLWETHER_OLD_BIN=given tools/test --part upgrades")
+        self.assertIn(f"old: {self.top.resolve()}/given\n", said)
+        self.assertEqual(["quick"], re.findall(r"^tools/build (\S+)", said, re.MULTILINE))
 
     def test_a_base_that_the_history_lacks_is_replaced(self) -> None:
         self.write(".ci/landing", f"3 {'1' * 40}\n")
@@ -100,18 +103,19 @@ class Runner(unittest.TestCase):
         said = self.shell("tools/test --ci", status=1)
         self.assertIn("git fetch --unshallow", said)
         self.assertNotIn("tools/setup", said)
-        self.assertIn("0 failed, 1 skipped", self.shell("tools/test --ci --allow-skips --share 2"))
+        self.assertIn("0 failed, 1 skipped", self.shell("tools/test --part upgrades --allow-skips"))
+        self.assertIn("0 failed", self.shell("tools/test --ci --allow-skips"))
         self.assertFalse((self.top / "build/tested").exists())
 
     def test_the_end_names_each_failed_test_with_its_command(self) -> None:
         self.report("fail", {"cluster.Locks": "FAIL: test_pass_on (locks_test.Locks.test_pass_on)",
                              "cluster.Jobs": "ERROR: setUpClass (jobs_test.Jobs)",
-                             "state_test.2": "[  FAILED  ] All/Keys.Stay/1, where GetParam() = 4 (0 ms)",
+                             "core_tests.2": "[  FAILED  ] All/Keys.Stay/1, where GetParam() = 4 (0 ms)",
                              "base_test": "Segmentation fault"})
-        run = "    BELLWETHER_BIN=build/release/bin python3 tests/cluster/run.py --exactly"
+        run = "    BELLWETHER_BIN=build/quick/bin python3 tests/cluster/run.py --exactly"
         self.assertEqual(["failed: Locks.pass_on", f"{run} Locks.pass_on", "failed: Jobs", f"{run} Jobs",
-                          "failed: All/Keys.Stay/1", "    build/release/bin/state_test --gtest_filter=All/Keys.Stay/1",
-                          "failed: base_test", "    ctest --preset release -R '^base_test$'",
+                          "failed: All/Keys.Stay/1", "    build/quick/bin/core_tests --gtest_filter=All/Keys.Stay/1",
+                          "failed: base_test", "    ctest --preset quick -R '^base_test$'",
                           "1 passed, 4 failed, 0 skipped"], self.shell("tools/test", status=1).splitlines()[-9:])
 
 
