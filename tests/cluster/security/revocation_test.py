@@ -7,7 +7,7 @@ import threading
 import time
 import unittest
 
-from case import ClusterTest, timed, programs
+from case import ClusterTest, programs, timed
 from closed import Access
 from harness import packets
 from harness.waiting import until

@@ -25,7 +25,7 @@ def programs():
 
 
 def thorough(reason):
-    """Leaves a test or a class to `tools/test --all`, and to the shares of `--ci`; the reason stands at the test."""
+    """Leaves a test or a class to `tools/test --all`; the reason stands at the test."""
     def mark(test):
         test.thorough = reason
         return test
@@ -52,7 +52,7 @@ def with_apache_kafka(test):
 
 
 def in_virtual_machines(test):
-    """Marks a class that boots emulated machines. It runs alone, has 90 minutes, and is in no share of `--ci`."""
+    """Marks a class that boots emulated machines. It runs alone, and has 90 minutes."""
     test.thorough = "emulated machines are slow"
     test.vm = test.alone = True
     return unittest.skipIf(SANITIZED, "nobody ships a build with a sanitizer")(test)
