@@ -42,6 +42,8 @@ def failing_host_beside_waiting_queries(store: FullStore) -> None:
     store.each(announce, range(HOSTS))
     store.call("GET", "/v1/hosts?pretty", headers=GZIP)
     with store.waiting([f"/v1/health/service/fleet-{number % 10}?passing" for number in range(WATCHES)]) as clients:
+        # On a slow machine the host's TTL has expired by now, and only a host that passes can fail.
+        announce(0)
         announce(0, Checks=[{"CheckID": "disk", "Name": "disk", "Status": "critical"}])
         for client in clients[::10]:
             assert client.recv(4096).startswith(b"HTTP/1.1 200")

@@ -8,6 +8,7 @@ import itertools
 import json
 import re
 import resource
+import select
 import socket
 import threading
 from collections.abc import Callable, Iterable, Iterator
@@ -133,15 +134,28 @@ class FullStore:
 
     @contextlib.contextmanager
     def waiting(self, targets: list[str]) -> Iterator[list[socket.socket]]:
-        """Has a query for each of these targets wait at the leader for the next change."""
+        """Has a query for each of these targets wait at the leader for the next change. On a slow machine a TTL may
+        expire before the last query is sent, so a query that has got its response by then is sent again."""
         until(lambda: self.metric("bellwether_store_watches") < len(targets) / 2, "earlier queries have ended")
         before = self.metric("bellwether_store_watches")
-        index = int(self.metric("bellwether_store_revision"))
         with contextlib.ExitStack() as stack:
-            clients = []
-            for target in targets:
-                clients.append(stack.enter_context(socket.create_connection(("127.0.0.1", self.leader.port), 300)))
-                clients[-1].sendall(f"GET {target}&index={index}&wait=10m HTTP/1.1\r\nHost: x\r\n\r\n".encode())
-            until(lambda: self.metric("bellwether_store_watches") >= len(targets), "all queries wait")
+            def ask(target: str, index: int) -> socket.socket:
+                client = stack.enter_context(socket.create_connection(("127.0.0.1", self.leader.port), 300))
+                client.sendall(f"GET {target}&index={index}&wait=10m HTTP/1.1\r\nHost: x\r\n\r\n".encode())
+                return client
+
+            def all_wait() -> bool:
+                index = int(self.metric("bellwether_store_revision"))
+                for number, client in enumerate(clients):
+                    poll = select.poll()
+                    poll.register(client, select.POLLIN)
+                    if poll.poll(0):
+                        assert client.recv(4096).startswith(b"HTTP/1.1 200")
+                        client.close()
+                        clients[number] = ask(targets[number], index)
+                return self.metric("bellwether_store_watches") >= len(targets)
+            first_index = int(self.metric("bellwether_store_revision"))
+            clients = [ask(target, first_index) for target in targets]
+            until(all_wait, "all queries wait", seconds=600)
             yield clients
         until(lambda: self.metric("bellwether_store_watches") <= before, "the queries have ended")
