@@ -1,4 +1,4 @@
-# Runs tools/test --ci for each pull request and each push to main. The parts that --ci leaves out run once a week.
+# Runs tools/test --ci for each pull request and each push to main. Most of the parts that --all adds run once a week.
 name: checks
 
 on:

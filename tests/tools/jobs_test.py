@@ -9,7 +9,7 @@ PROGRAM = pathlib.Path(__file__).resolve().parents[2] / "tools/jobs"
 GIB = 1 << 30
 
 
-def jobs(free_gib=64, groups="0::/\n", limits=None, **environment):
+def jobs(free_gib=64, groups="0::/\n", limits=None, preset="quick", **environment):
     files = {"bin/nproc": "#!/bin/sh\necho 8\n", "proc/meminfo": f"MemAvailable: {free_gib << 20} kB\n",
              "proc/self/cgroup": groups,
              **{f"sys/fs/cgroup/{name}": f"{limit}\n" for name, limit in (limits or {}).items()}}
@@ -19,12 +19,16 @@ def jobs(free_gib=64, groups="0::/\n", limits=None, **environment):
             path.parent.mkdir(parents=True, exist_ok=True)
             path.write_text(text)
             path.chmod(0o755)
-        return int(subprocess.check_output([PROGRAM, root], env={"PATH": f"{root}/bin:{os.defpath}", **environment}))
+        environment["PATH"] = f"{root}/bin:{os.defpath}"
+        return int(subprocess.check_output([PROGRAM, preset, root], env=environment))
 
 
 class Jobs(unittest.TestCase):
     def test_follow_the_cores_and_the_free_memory(self):
         self.assertEqual([8, 5, 2, 1, 1], [jobs(free_gib) for free_gib in (64, 16, 7, 4, 1)])
+
+    def test_follow_what_the_preset_needs(self):
+        self.assertEqual([6, 4, 3], [jobs(14, preset=preset) for preset in ("release", "quick", "asan-quick")])
 
     def test_follow_the_limits_of_a_container(self):
         self.assertEqual(1, jobs(limits={"memory.max": 4 * GIB, "cpu.max": "max 100000"}))

@@ -9,8 +9,8 @@ import unittest
 from xml.sax.saxutils import escape
 
 TOP = pathlib.Path(__file__).resolve().parents[2]
-STAND_INS = ("tools/setup", "tools/build", "tools/lint", "tools/mutants", "tools/faults", "bin/micromamba",
-             "bin/clang-format", "tests/model/follow.py", "tests/model/check.py")
+STAND_INS = ("tools/toolchain", "tools/setup", "tools/build", "tools/lint", "tools/mutants", "tools/faults",
+             "bin/micromamba", "bin/clang-format", "tests/model/follow.py", "tests/model/check.py")
 PATCH = "--- /dev/null\n+++ b/new\n@@ -0,0 +1 @@\n+line\n"
 
 

@@ -1,4 +1,4 @@
-"""tools/setup and tools/toolchain on a machine whose tools are stand-ins, so that nothing is installed."""
+"""The check of the toolchain, on a machine whose tools are stand-ins, so that nothing is installed."""
 import pathlib
 import shutil
 import subprocess
@@ -17,34 +17,43 @@ SYSTEM = {"dpkg-query": "exit 1", "apt-get": "true", "apt-cache": "true", "id": 
 class Toolchain(unittest.TestCase):
     def run_with(self, stand_ins: dict[str, str], *command: str, **environment: str) -> tuple[int, str]:
         self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-        for name in ("awk", "bash", "cat", "dirname", "grep", "sed", "sort", "uname"):
+        for name in ("awk", "bash", "cat", "dirname", "grep", "mktemp", "nproc", "rm", "sed", "sort", "uname"):
             (self.folder / name).symlink_to(shutil.which(name) or name)
         for name, text in (SYSTEM | stand_ins).items():
             (self.folder / name).write_text(f"#!/bin/sh\n{text}\n")
             (self.folder / name).chmod(0o755)
-        done = subprocess.run([TOOLS / command[0], *command[1:]], env={"PATH": str(self.folder)} | environment,
+        # A copy of the scripts stands for a fresh clone, which has no build yet.
+        self.tools = self.folder / "clone/tools"
+        self.tools.mkdir(parents=True)
+        for name in ("demo", "setup", "test", "toolchain"):
+            shutil.copy(TOOLS / name, self.tools)
+        done = subprocess.run([self.tools / command[0], *command[1:]], env={"PATH": str(self.folder)} | environment,
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
         return done.returncode, done.stdout
 
-    def test_setup_names_every_old_tool_and_the_command_before_it_installs_anything(self) -> None:
-        status, said = self.run_with(DEBIAN_12, "setup", "--tests")
-        self.assertEqual(1, status)
-        for words in ("c++ has version 12", "cmake has version 3.25.1", "python3 has version 3.11.2",
-                      "\n    tools/toolchain\n", "It needs micromamba"):
-            self.assertIn(words, said)
-        self.assertNotIn("apt-get", said)
+    def test_both_commands_name_every_old_tool_and_the_cure_before_they_install_anything(self) -> None:
+        for command in ("demo", "test"):
+            status, said = self.run_with(DEBIAN_12, command)
+            self.assertEqual(1, status)
+            for words in ("c++ has version 12", "cmake has version 3.25.1", "python3 has version 3.11.2",
+                          "\n    tools/toolchain\n", "It needs micromamba"):
+                self.assertIn(words, said)
+            self.assertNotIn("apt-get", said)
 
     def test_missing_tools_are_named(self) -> None:
-        status, said = self.run_with({"micromamba": "true"}, "setup")
+        status, said = self.run_with({"micromamba": "true"}, "demo")
         self.assertEqual((1, 3), (status, said.count("is missing")), said)
 
-    def test_setup_goes_on_with_a_current_toolchain(self) -> None:
-        self.assertRegex(self.run_with(CURRENT, "setup")[1], "apt-get .* update")
+    def test_the_demo_goes_on_with_a_current_toolchain(self) -> None:
+        self.assertRegex(self.run_with(CURRENT, "demo")[1], "apt-get .* update")
 
-    def test_a_dry_run_needs_no_toolchain(self) -> None:
-        status, said = self.run_with({}, "setup", "--dry-run")
-        self.assertEqual(0, status, said)
-        self.assertIn("libasio-dev", said)
+    def test_python_may_be_installed_beside_that_of_the_system(self) -> None:
+        stand_ins = CURRENT | {"python3": DEBIAN_12["python3"], "python3.15": CURRENT["python3"]}
+        self.assertEqual(0, self.run_with(stand_ins, "toolchain", "--check")[0])
+
+    def test_setup_needs_no_toolchain(self) -> None:
+        """Root may run it for a user who has the tools in a PATH of their own."""
+        self.assertRegex(self.run_with({}, "setup")[1], "apt-get .* update")
 
     def test_versions_are_compared_as_numbers(self) -> None:
         cases = (("cmake", "echo cmake version 4.10.0", 0), ("cmake", "echo cmake version 4.3.9", 1),
@@ -61,7 +70,7 @@ class Toolchain(unittest.TestCase):
 
     def test_sudo_is_told_where_the_micromamba_of_the_user_is(self) -> None:
         _, said = self.run_with({"micromamba": "exit 1"}, "toolchain", "--tests")
-        self.assertEqual(f"sudo env MAMBA_EXE={self.folder}/micromamba {TOOLS}/toolchain --tests\n", said)
+        self.assertEqual(f"sudo env MAMBA_EXE={self.folder}/micromamba {self.tools}/toolchain --tests\n", said)
 
 
 if __name__ == "__main__":

@@ -11,7 +11,7 @@ from harness.waiting import until
 NEEDED = ("bellwether-node", "bellwether-producer", "bellwetherctl")
 FOLDER = pathlib.Path(os.environ.get("BELLWETHER_BIN", "build/quick/bin"))
 # Known before anything is built, when the tests are only listed.
-SANITIZED = FOLDER.resolve().parent.name in ("asan", "tsan")
+SANITIZED = FOLDER.resolve().parent.name in ("asan", "asan-quick", "tsan")
 OLD_PROGRAMS = pathlib.Path(os.environ["BELLWETHER_OLD_BIN"]).resolve() if "BELLWETHER_OLD_BIN" in os.environ else None
 # Only the benchmark tests/measure/pauses.py sets this variable.
 JUDGES_TIMES = "BELLWETHER_JUDGE_TIMES" in os.environ
