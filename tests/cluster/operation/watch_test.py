@@ -158,7 +158,7 @@ class Ctl(SharedClusterTest):
         self.assertEqual(2, self.cluster.ctl("append", "--file", str(path), "and a message").returncode)
 
     def test_bench_is_the_load_generator(self):
-        done = self.cluster.ctl("bench", "--duration", "0.3", "--warm-up", "0.1", "--json")
+        done = self.cluster.ctl("bench", "--allow-quick", "--duration", "2", "--warm-up", "0.1", "--json")
         self.assertEqual(0, done.returncode, done.stderr)
         self.assertGreater(json.loads(done.stdout)["latency_us"]["count"], 0)
         self.assertIn(b"Usage: bellwether-bench", self.cluster.ctl("bench", "--help").stdout)

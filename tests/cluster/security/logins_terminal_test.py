@@ -78,7 +78,7 @@ class TerminalLogins(LoginsTest):
         self.age_login()
         [file] = self.saved.glob("*.json")
         file.with_suffix(".json.new").write_text("{")
-        result = json.loads(self.person("bench", "--duration", "0.2", "--warm-up", "0", "--json"))
+        result = json.loads(self.person("bench", "--allow-quick", "--duration", "2", "--warm-up", "0", "--json"))
         self.assertGreater(result["acknowledged"], 0)
         self.assertEqual((2, []), (self.issued, list(self.saved.glob("*.new"))))
 
