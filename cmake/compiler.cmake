@@ -48,6 +48,8 @@ if(BELLWETHER_UNITY)
   set(CMAKE_UNITY_BUILD_BATCH_SIZE 0)
   # GCC takes all but the first of the files for headers, in which a type of an anonymous namespace would be a mistake.
   target_compile_options(bellwether_compile_options INTERFACE $<$<CXX_COMPILER_ID:GNU>:-Wno-subobject-linkage>)
+  # clang also reports a local name that shadows one from another file of the unit.
+  target_compile_options(bellwether_compile_options INTERFACE $<$<CXX_COMPILER_ID:Clang>:-Wno-shadow>)
 endif()
 
 # A checkout in another folder finds what was compiled in this one: no object file holds the folder's name.
