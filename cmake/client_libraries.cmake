@@ -37,7 +37,6 @@ endfunction()
 
 bellwether_library(asio libasio-dev asio.hpp)
 bellwether_library(json nlohmann-json3-dev nlohmann/json.hpp)
-bellwether_library(expected libexpected-dev tl/expected.hpp)
 bellwether_library(xxhash libxxhash-dev xxhash.h)
 
 # Asio takes std::aligned_alloc only where a header of the standard library came before its own, so that one

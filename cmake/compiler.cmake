@@ -6,18 +6,9 @@ else()
   # Each new compiler has new warnings, and a user who builds the programs can do nothing about them.
   target_compile_options(bellwether_compile_options INTERFACE -w)
 endif()
-if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
-  # GCC 12 sees an overlap or an overflow in `"text" + string` when it optimizes (its bug 105651), and, with a
-  # sanitizer's instructions in between, members of a variant that nobody set. Plain builds keep the last warning.
-  target_compile_options(bellwether_compile_options INTERFACE -Wno-restrict -Wno-stringop-overflow)
-  if(BELLWETHER_SANITIZE)
-    target_compile_options(bellwether_compile_options INTERFACE -Wno-maybe-uninitialized)
-  endif()
-  if(BELLWETHER_SANITIZE STREQUAL "thread")
-    # The thread sanitizer does not understand Asio's fences. It understands the mutex of Asio's queue, which orders the same.
-    # With its instructions in between, GCC 12 sees short strings read beyond their end (tl::unexpected of an Error).
-    target_compile_options(bellwether_compile_options INTERFACE -Wno-tsan -Wno-array-bounds -Wno-stringop-overread)
-  endif()
+if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND BELLWETHER_SANITIZE STREQUAL "thread")
+  # The thread sanitizer does not understand Asio's fences. It understands the mutex of Asio's queue, which orders the same.
+  target_compile_options(bellwether_compile_options INTERFACE -Wno-tsan)
 endif()
 target_include_directories(bellwether_compile_options INTERFACE ${PROJECT_SOURCE_DIR}/src)
 target_compile_definitions(bellwether_compile_options INTERFACE BELLWETHER_VERSION="${PROJECT_VERSION}")

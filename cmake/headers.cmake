@@ -10,5 +10,5 @@ endforeach()
 add_library(headers OBJECT EXCLUDE_FROM_ALL ${header_sources})
 target_include_directories(headers PRIVATE ${PROJECT_SOURCE_DIR}/include)
 target_compile_options(headers PRIVATE -O0)
-target_link_libraries(headers PRIVATE bellwether_compile_options bellwether_asio bellwether_xxhash bellwether_expected
+target_link_libraries(headers PRIVATE bellwether_compile_options bellwether_asio bellwether_xxhash
   nlohmann_json::nlohmann_json bellwether_spdlog)

@@ -9,10 +9,10 @@ function(bellwether_test_code target)
   if(NOT TARGET test_headers)
     file(CONFIGURE OUTPUT test_headers.cpp CONTENT "")
     add_library(test_headers OBJECT ${CMAKE_CURRENT_BINARY_DIR}/test_headers.cpp)
-    target_link_libraries(test_headers PRIVATE bellwether_compile_options bellwether_expected GTest::gmock)
+    target_link_libraries(test_headers PRIVATE bellwether_compile_options GTest::gmock)
     target_compile_options(test_headers PRIVATE -O0 -fpch-preprocess)
     target_precompile_headers(test_headers PRIVATE <gmock/gmock.h> <gtest/gtest.h> <chrono> <deque> <filesystem> <future>
-      <random> <span> <base/expected.hpp>)
+      <random> <span> <expected>)
   endif()
   target_precompile_headers(${target} REUSE_FROM test_headers)
   target_compile_options(${target} PRIVATE -fpch-preprocess)  # for ccache

@@ -29,7 +29,7 @@ void authenticate(const std::shared_ptr<const Keyring>& keyring, std::string_vie
 
 // A deferral says nothing about the JWT: the node lacks the provider's keys, or is overloaded. The front end has to
 // make its client retry, because some clients give up after a refusal (LI7).
-inline tl::unexpected<Error> deferral(std::string why) {
+inline std::unexpected<Error> deferral(std::string why) {
   return failure(std::errc::resource_unavailable_try_again, std::move(why));
 }
 inline bool is_deferred(const Error& error) {

@@ -46,7 +46,7 @@ bool is_for_certificate(const Grant& grant) {
 
 Result<std::string> make_client_certificate(const Keys& keys, std::string_view text) {
   const auto grant = Grant::read(text);
-  if (!grant) return tl::unexpected(grant.error());
+  if (!grant) return std::unexpected(grant.error());
   if (!is_for_certificate(*grant))
     return failure(
         std::errc::invalid_argument,

@@ -19,7 +19,7 @@ Memory memory_of(const std::string& text) {
 // OpenSSL would ask for the password at the terminal.
 int no_password(char*, int, int, void*) { return 0; }
 
-tl::unexpected<Error> useless(const char* why) { return failure(std::errc::invalid_argument, why); }
+std::unexpected<Error> useless(const char* why) { return failure(std::errc::invalid_argument, why); }
 
 }  // namespace
 

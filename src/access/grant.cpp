@@ -43,7 +43,7 @@ bool is_letter_of_name(char c) {
   return ascii::is_alphanumeric(c) || c == '.' || c == '_' || c == '-' || c == '@';
 }
 
-tl::unexpected<Error> bad_grant(std::string why) {
+std::unexpected<Error> bad_grant(std::string why) {
   return failure(std::errc::invalid_argument, std::move(why));
 }
 
@@ -127,7 +127,7 @@ Result<Grant> Grant::read(std::string_view text) {
                      "' is not a valid name: a name has 1 to 64 letters, digits, dots, dashes, _ or @");
   return grant.add_words(text.substr(name_end))
       .and_then([&grant] { return grant.check_confinement(); })
-      .map([&grant] { return std::move(grant); });
+      .transform([&grant] { return std::move(grant); });
 }
 
 Result<void> Grant::check_confinement() const {
@@ -148,7 +148,7 @@ Result<Grant> Grant::of_login(std::string name, std::string_view rights, std::ui
     return bad_grant("the permissions have more than " + std::to_string(login_rights_bytes_max) + " bytes");
   Grant grant;
   if (const auto added = grant.add_words(rights.empty() ? "" : " " + std::string(rights)); !added)
-    return tl::unexpected(added.error());
+    return std::unexpected(added.error());
   if (grant.ends_ms_) return bad_grant("until= is not allowed, because a login ends with its JWT");
   grant.name_ = std::move(name);
   grant.ends_ms_ = ends_ms;

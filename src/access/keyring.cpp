@@ -9,7 +9,7 @@ namespace bellwether::access {
 
 Result<Keyring> Keyring::read(std::string_view secret_file) {
   const auto secrets = read_secrets(secret_file);
-  if (!secrets) return tl::unexpected(secrets.error());
+  if (!secrets) return std::unexpected(secrets.error());
   std::vector<Keys> keys;
   for (const Secret& secret : *secrets) keys.emplace_back(secret);
   return Keyring(std::move(keys));
@@ -25,7 +25,7 @@ Authenticated Keyring::grant_of(std::string_view token) const {
   const Fingerprint fingerprint = fingerprint_of(token);
   if (const auto known = known_.find(fingerprint); known != known_.end()) return known->second;
   auto grant = check_token(*this, token);
-  if (!grant) return tl::unexpected(grant.error());
+  if (!grant) return std::unexpected(grant.error());
   if (known_.size() >= known_tokens_max) known_.clear();
   return known_[fingerprint] = std::make_shared<const Grant>(*std::move(grant));
 }

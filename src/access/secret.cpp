@@ -28,7 +28,7 @@ Check check_of(std::span<const unsigned char> bytes) {
   return check;
 }
 
-tl::unexpected<Error> wrong_line(int number, const std::string& why) {
+std::unexpected<Error> wrong_line(int number, const std::string& why) {
   return failure(std::errc::invalid_argument, "line " + std::to_string(number) + " " + why);
 }
 
@@ -86,7 +86,7 @@ Result<std::vector<Secret>> read_secrets(std::string_view text) {
     text.remove_prefix(std::min(end + 1, text.size()));
     if (line.empty() || line.front() == '#') continue;
     auto secret = read_line(line, number);
-    if (!secret) return tl::unexpected(std::move(secret.error()));
+    if (!secret) return std::unexpected(std::move(secret.error()));
     secrets.push_back(*std::move(secret));
   }
   if (secrets.empty())

@@ -52,7 +52,7 @@ std::span<const unsigned char> bytes_of(std::string_view text) {
 }  // namespace
 
 Result<std::string> make_token(const Keys& keys, std::string_view grant) {
-  if (const auto valid = Grant::read(grant); !valid) return tl::unexpected(valid.error());
+  if (const auto valid = Grant::read(grant); !valid) return std::unexpected(valid.error());
   std::vector<unsigned char> bytes(keys.mark().begin(), keys.mark().end());
   const auto code = keys.digest_for_token(bytes_of(grant));
   bytes.insert(bytes.end(), code.begin(), code.begin() + code_bytes);
@@ -69,17 +69,17 @@ std::string why_revoked(const Keyring& keyring, const Mark& secret, const std::s
 }
 
 Result<Mark> mark_in(std::string_view token) {
-  return parts_of(token).map([](const TokenParts& parts) { return parts.mark; });
+  return parts_of(token).transform([](const TokenParts& parts) { return parts.mark; });
 }
 
 Result<std::string> grant_in(std::string_view token) {
-  return parts_of(token).map(
+  return parts_of(token).transform(
       [](const TokenParts& parts) { return std::string(parts.grant().begin(), parts.grant().end()); });
 }
 
 Result<Grant> check_token(const Keyring& keyring, std::string_view token) {
   const auto parts = parts_of(token);
-  if (!parts) return tl::unexpected(parts.error());
+  if (!parts) return std::unexpected(parts.error());
   const Keys* keys = keyring.find(parts->mark);
   if (keys == nullptr) {
     return failure(std::errc::permission_denied, "the token belongs to another cluster, " +

@@ -224,7 +224,7 @@ void LocalStore::refuse(const state::Store& next, const ErrorAnswer& why) {
   });
   // A write that has failed late may have replaced the file.
   is_dirty_ = true;
-  first.done(tl::unexpected(why));
+  first.done(std::unexpected(why));
 }
 
 void LocalStore::save() {
@@ -243,13 +243,13 @@ void LocalStore::write(const state::Store& store, bool checks, std::function<voi
                deadlines_ms = deadlines_ms_]() -> Written {
     SavedState state{notes, boot_id, instances_in(store), {}};
     if (auto why = checks ? refuse_as_member(state.instances) : std::nullopt)
-      return tl::unexpected(*std::move(why));
+      return std::unexpected(*std::move(why));
     state.deadlines_ms = deadlines_by_check(state.instances, deadlines_ms);
     const Result<void> written = storage::replace_text(folder, state_file_name, encode_state(state));
     if (written) return {};
-    return tl::unexpected(refusal(ErrorCode::disk_full,
-                                  "the agent cannot save its services: " + written.error().what,
-                                  "Until its disk takes the file, checks go on but registrations fail"));
+    return std::unexpected(refusal(ErrorCode::disk_full,
+                                   "the agent cannot save its services: " + written.error().what,
+                                   "Until its disk takes the file, checks go on but registrations fail"));
   };
   surroundings_.disk.put_aside(std::move(work),
                                [this, notes = notes_, done = std::move(done)](const Written& written) {

@@ -72,7 +72,7 @@ class LocalStore : public service::StoreService {
     std::string bytes;
     OnOutcome done;
   };
-  using Written = tl::expected<void, ErrorAnswer>;
+  using Written = std::expected<void, ErrorAnswer>;
 
   void restore(catalog::Instance instance, const std::map<std::string, std::uint64_t>& deadlines_ms);
   void pump();

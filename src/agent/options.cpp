@@ -97,7 +97,8 @@ void define_access(std::vector<settings::Flag>& flags, GivenFlags& given) {
   const auto take_default_token = [&options = given.options](std::string_view named) {
     return settings::path_from(named, "token").and_then([&](const std::string& path) {
       options.default_token_file = path;
-      return read_token_file(path).map([&](const std::string& token) { options.default_token = token; });
+      return read_token_file(path).transform(
+          [&](const std::string& token) { options.default_token = token; });
     });
   };
   flags.push_back({.names = "--default-token",

@@ -71,7 +71,7 @@ class PacketRefuser : public transport::PacketHandler {
 
 Result<SavedState> load_state(const Options& options, storage::Folder& folder) {
   const auto text = storage::read_text(folder, state_file_name);
-  if (!text) return tl::unexpected(text.error());
+  if (!text) return std::unexpected(text.error());
   Result<SavedState> saved = *text ? decode_state(**text) : SavedState();
   if (!saved) {
     return failure(
@@ -121,7 +121,7 @@ class Program {
     limits.connections_max = node::connections_within_limit(2 * limits.connections_max) / 2;
     auto listener =
         transport::Listener::open(io_, options_.listen.host, options_.listen.port, packets_, limits);
-    if (!listener) return tl::unexpected(listener.error());
+    if (!listener) return std::unexpected(listener.error());
     listener_ = *std::move(listener);
     listener_->speak_http(std::make_shared<http::Server>(
         service_, limits,
@@ -194,7 +194,7 @@ class Program {
       return config_directory_;
     }
     const Result<ConfigLines> lines = read_config_lines(options_.config_file);
-    if (!lines) return tl::unexpected(lines.error());
+    if (!lines) return std::unexpected(lines.error());
     pending_restart_.clear();
     for (const std::string& name : changed_names(options_.config_lines, *lines)) {
       if (settings::is_same_name("config-dir", name)) continue;
@@ -214,7 +214,7 @@ class Program {
     if (const std::string remark = transport::CredentialProblems::of_process().remark(); !remark.empty())
       log::warn("a token's file cannot be used" + remark);
     const Result<std::string> directory = read_config_again();
-    if (!directory) return finish_reload({}, tl::unexpected(directory.error()));
+    if (!directory) return finish_reload({}, std::unexpected(directory.error()));
     files_.load(*directory, std::bind_front(&Program::finish_reload, this, *directory));
   }
 

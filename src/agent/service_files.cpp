@@ -63,7 +63,7 @@ constexpr auto check_fields = std::to_array<std::string_view>({"id",
                                                                "h2pingusetls",
                                                                "osservice"});
 
-tl::unexpected<Error> invalid_file(const std::string& where, const std::string& why) {
+std::unexpected<Error> invalid_file(const std::string& where, const std::string& why) {
   return failure(std::errc::invalid_argument, where + ": " + why);
 }
 
@@ -154,7 +154,7 @@ class FileReader {
     // Template tools leave empty files.
     if (text.find_first_not_of(" \t\r\n") == std::string::npos) return {};
     const auto object = parse_service_file(path, text);
-    if (!object) return tl::unexpected(object.error());
+    if (!object) return std::unexpected(object.error());
     for (const auto& [key, value] : object->items()) {
       const std::string kind = field_key(key);
       if (kind == "check" || kind == "checks") {
@@ -357,7 +357,7 @@ Result<ServiceFiles> read_service_files(const std::filesystem::path& directory, 
       return invalid_file(path.string(), "this is not a regular file");
     auto read = settings::read_small_file(path.string(), service_file_bytes_max)
                     .and_then([&](const std::string& text) { return reader.read(path.string(), text); });
-    if (!read) return tl::unexpected(std::move(read.error()));
+    if (!read) return std::unexpected(std::move(read.error()));
   }
   return reader.finish();
 }
@@ -365,7 +365,7 @@ Result<ServiceFiles> read_service_files(const std::filesystem::path& directory, 
 Result<ServiceFiles> read_service_texts(const std::vector<std::pair<std::string, std::string>>& files) {
   FileReader reader(TopLevelChecks::read);
   for (const auto& [name, text] : files) {
-    if (auto read = reader.read(name, text); !read) return tl::unexpected(std::move(read.error()));
+    if (auto read = reader.read(name, text); !read) return std::unexpected(std::move(read.error()));
   }
   return reader.finish();
 }

@@ -60,7 +60,7 @@ std::string encode_state(const SavedState& state) {
 
 Result<SavedState> decode_state(std::string_view text) try {
   const Result<nlohmann::json> fields = storage::open_sealed_json(text, state_format);
-  if (!fields) return tl::unexpected(fields.error());
+  if (!fields) return std::unexpected(fields.error());
   SavedState state;
   fields->at("seeds").get_to(state.notes.seeds);
   fields->at("members").get_to(state.notes.members);
@@ -76,7 +76,7 @@ Result<SavedState> decode_state(std::string_view text) try {
   fields->at("deadlines_ms").get_to(state.deadlines_ms);
   for (const nlohmann::json& saved : fields->at("instances")) {
     auto instance = restored_instance(saved);
-    if (!instance) return tl::unexpected(std::move(instance.error()));
+    if (!instance) return std::unexpected(std::move(instance.error()));
     state.instances.push_back(*std::move(instance));
   }
   return state;

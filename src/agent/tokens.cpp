@@ -63,10 +63,10 @@ Result<std::string> read_token_file(const std::string& path) {
     return settings::token_in_file(text).and_then([&token](std::string_view found) -> Result<void> {
       token = found;
       if (access::is_jwt(token) && fits_in_header(token)) return {};
-      return access::mark_in(token).map([](const access::Mark& /*mark*/) {});
+      return access::mark_in(token).transform([](const access::Mark& /*mark*/) {});
     });
   };
-  return settings::with_file(path, take).map([&token] { return std::move(token); });
+  return settings::with_file(path, take).transform([&token] { return std::move(token); });
 }
 
 Tokens::Tokens(const Options& options, Cluster& cluster, service::WorkService& workers)
@@ -80,7 +80,7 @@ void Tokens::read_files() {
   settings::check_login_files();
   if (!is_default_in_regular_file_) return;
   settings::read_again(options_.default_token_file, [this] {
-    return read_token_file(options_.default_token_file).map([this](const std::string& token) {
+    return read_token_file(options_.default_token_file).transform([this](const std::string& token) {
       if (token == default_token_) return;
       // A provider renews a JWT every few minutes, which is no news.
       if (!access::is_jwt(token))
@@ -128,9 +128,9 @@ asio::awaitable<bool> Tokens::is_refused(std::string token) {
   co_return !grant && grant.error().status == 403;
 }
 
-asio::awaitable<tl::expected<service::GrantPtr, http::Response>> Tokens::grant_of(std::string token) {
+asio::awaitable<std::expected<service::GrantPtr, http::Response>> Tokens::grant_of(std::string token) {
   if (!options_.has_token) co_return service::own_work;
-  if (token.empty()) co_return tl::unexpected(consul::refuse(403, "Permission denied"));
+  if (token.empty()) co_return std::unexpected(consul::refuse(403, "Permission denied"));
   const auto found = known_.find(token);
   const service::GrantPtr former = found == known_.end() ? nullptr : found->second.grant;
   if (former && Clock::now() < found->second.trusted_until) co_return former;
@@ -142,13 +142,13 @@ asio::awaitable<tl::expected<service::GrantPtr, http::Response>> Tokens::grant_o
   const auto outcome = co_await cluster_.call(std::move(question), std::move(terms));
   if (outcome && (outcome->status == 401 || outcome->status == 403)) {
     known_.erase(token);
-    co_return tl::unexpected(consul::refuse(403, "Permission denied"));
+    co_return std::unexpected(consul::refuse(403, "Permission denied"));
   }
   const service::GrantPtr grant =
       outcome && outcome->status == 200 ? grant_described_by(outcome->body) : nullptr;
   if (grant) remember(token, {grant, Clock::now() + trusted_for});
   if (grant || former) co_return grant ? grant : former;
-  co_return tl::unexpected(
+  co_return std::unexpected(
       no_leader("the agent cannot check this token: " +
                 (outcome ? client::words_of_foreign_answer(*outcome) : outcome.error().error.what)));
 }

@@ -5,6 +5,7 @@
 #include <asio/awaitable.hpp>
 #include <chrono>
 #include <cstddef>
+#include <expected>
 #include <map>
 #include <optional>
 #include <string>
@@ -13,7 +14,6 @@
 #include "agent/former_tokens.hpp"
 #include "agent/options.hpp"
 #include "api/http/response.hpp"
-#include "base/expected.hpp"
 #include "service/rights.hpp"
 
 namespace bellwether::agent {
@@ -40,7 +40,7 @@ class Tokens {
   const std::string& default_token() const { return default_token_; }
   FormerTokens& former() { return former_; }
   // Returns what the token may do at this host, or the response for its caller. Without --token the grant is null.
-  asio::awaitable<tl::expected<service::GrantPtr, http::Response>> grant_of(std::string token);
+  asio::awaitable<std::expected<service::GrantPtr, http::Response>> grant_of(std::string token);
 
  private:
   using Clock = std::chrono::steady_clock;

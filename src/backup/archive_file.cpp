@@ -14,11 +14,11 @@ namespace {
 // A damaged length yields bytes that decode_chunk() rejects.
 Result<Bytes> read_encoded_chunk(storage::Disk& disk, std::uint64_t position) {
   std::array<std::byte, sizeof(std::uint32_t)> length{};
-  if (auto read = disk.read(position, length); !read) return tl::unexpected(std::move(read.error()));
+  if (auto read = disk.read(position, length); !read) return std::unexpected(std::move(read.error()));
   const std::size_t size = load_little_endian<std::uint32_t>(length.data()) + storage::section_overhead_bytes;
   std::string bytes(std::min(size, limits::peer_body_bytes_max), '\0');
   const auto filled = disk.read(position, std::as_writable_bytes(std::span(bytes)));
-  if (!filled) return tl::unexpected(filled.error());
+  if (!filled) return std::unexpected(filled.error());
   bytes.resize(*filled);
   return Bytes::of(std::move(bytes));
 }
@@ -47,11 +47,11 @@ void count_chunk(ArchiveFile& file, const storage::ArchiveChunk& chunk, const By
 
 Result<void> read_archive_file(storage::Folder& folder, const ArchiveFile& file, const VisitChunk& visit) {
   const auto disk = folder.open(archive_file_name(file));
-  if (!disk) return tl::unexpected(disk.error());
+  if (!disk) return std::unexpected(disk.error());
   ArchiveFile found{.from = file.from, .to = file.from};
   while (found.bytes < file.bytes) {
     const auto encoded = read_encoded_chunk(**disk, found.bytes);
-    if (!encoded) return tl::unexpected(encoded.error());
+    if (!encoded) return std::unexpected(encoded.error());
     const auto chunk = storage::decode_chunk(*encoded);
     if (!chunk) {
       return failure(std::errc::bad_message, (*disk)->name() + " is damaged at byte " +

@@ -153,7 +153,7 @@ Result<Contents> decode_contents(std::string_view text) {
   while (!object && object.error().code == std::errc::not_supported &&
          version < version_for_level(state::newest_level))
     object = storage::open_sealed_json(text, ++version);
-  if (!object) return tl::unexpected(object.error());
+  if (!object) return std::unexpected(object.error());
   storage::JsonFields fields(*object);
   Contents contents;
   contents.cluster = fields.text("cluster");
@@ -171,8 +171,10 @@ Result<Contents> decode_contents(std::string_view text) {
   contents.newest_file = fields.count("newest_file");
   contents.newest_end = fields.count("newest_end");
   contents.complete_to_ms = fields.count("complete_to_ms");
-  if (auto whole = fields.check(); !whole) return tl::unexpected(std::move(whole.error()));
-  return decode_archives((*object)["archives"], contents.archives).map([&] { return std::move(contents); });
+  if (auto whole = fields.check(); !whole) return std::unexpected(std::move(whole.error()));
+  return decode_archives((*object)["archives"], contents.archives).transform([&] {
+    return std::move(contents);
+  });
 }
 
 std::uint64_t add_to_chain(std::uint64_t chain, std::uint64_t entry_sum) {

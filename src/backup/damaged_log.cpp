@@ -40,16 +40,16 @@ void show_share(const Progress& progress, std::uint64_t done, std::uint64_t all)
 
 Result<void> DamagedLog::find_segments() {
   auto names = folder_.list();
-  if (!names) return tl::unexpected(names.error());
+  if (!names) return std::unexpected(names.error());
   std::ranges::sort(*names);
   for (const std::string& name : *names) {
     // A file that this user may not open is not damaged.
     if (const auto disk = folder_.open(name); !disk && disk.error().code == std::errc::permission_denied)
-      return tl::unexpected(disk.error());
+      return std::unexpected(disk.error());
     if (!storage::segment_number(name)) continue;
     const auto header = storage::decode_segment_header(
         read_around_errors(folder_, name, storage::segment_header_bytes).span());
-    if (!header && header.error().code == std::errc::not_supported) return tl::unexpected(header.error());
+    if (!header && header.error().code == std::errc::not_supported) return std::unexpected(header.error());
     if (!header || header->number != storage::segment_number(name)) continue;
     if (!segments_.empty() && header->log != segments_.front().log)
       return failure(std::errc::invalid_argument,

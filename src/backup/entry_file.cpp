@@ -38,7 +38,7 @@ std::vector<std::byte> entry_file_header(Index first) {
 
 Result<std::vector<Index>> list_entry_files(storage::Folder& folder) {
   const auto names = folder.list();
-  if (!names) return tl::unexpected(names.error());
+  if (!names) return std::unexpected(names.error());
   std::vector<Index> found;
   for (const std::string& name : *names) {
     if (const auto first = storage::number_in_name(name, suffix)) found.push_back(*first);
@@ -53,12 +53,12 @@ Result<EntryFileReader> EntryFileReader::open(storage::Folder& folder, Index fir
 
 Result<EntryFileReader> EntryFileReader::open(storage::Folder& folder, Index first, std::uint64_t end) {
   auto file = folder.open(entry_file_name(first));
-  if (!file) return tl::unexpected(std::move(file.error()));
+  if (!file) return std::unexpected(std::move(file.error()));
   const std::uint64_t size = (*file)->size();
   EntryFileReader reader(*std::move(file), first, end == 0 ? size : end);
   std::array<std::byte, entry_file_header_bytes> header{};
   const auto read = reader.file_->read(0, header);
-  if (!read) return tl::unexpected(read.error());
+  if (!read) return std::unexpected(read.error());
   if (size < header.size() || size < reader.end_) return reader.damaged("it is too short");
   const auto version = load_little_endian<std::uint32_t>(header.data() + version_at);
   const bool is_one = std::memcmp(header.data(), magic.data(), magic.size()) == 0;
@@ -70,7 +70,7 @@ Result<EntryFileReader> EntryFileReader::open(storage::Folder& folder, Index fir
   return reader;
 }
 
-tl::unexpected<Error> EntryFileReader::damaged(const std::string& why) const {
+std::unexpected<Error> EntryFileReader::damaged(const std::string& why) const {
   return failure(std::errc::bad_message, file_->name() + " is damaged at byte " + std::to_string(position_) +
                                              ", where entry " + std::to_string(index_) +
                                              " is expected: " + why);
@@ -80,7 +80,7 @@ Result<void> EntryFileReader::read_more() {
   const std::size_t count = std::min<std::uint64_t>(read_bytes, end_ - position_);
   const std::shared_ptr<std::byte[]> buffer(new std::byte[count]);
   const auto read = file_->read(position_, std::span(buffer.get(), count));
-  if (!read) return tl::unexpected(read.error());
+  if (!read) return std::unexpected(read.error());
   if (*read < count) return damaged("it ends too early");
   ahead_ = Bytes(buffer, std::span(buffer.get(), count));
   return {};
@@ -90,7 +90,7 @@ Result<EntryPtr> EntryFileReader::next() {
   auto entry = parse_entry(index_, ahead_);
   const bool is_cut = !entry && entry.error().code == std::errc::message_size;
   if (is_cut) {
-    if (auto more = read_more(); !more) return tl::unexpected(std::move(more.error()));
+    if (auto more = read_more(); !more) return std::unexpected(std::move(more.error()));
     entry = parse_entry(index_, ahead_);
   }
   if (!entry) return damaged(entry.error().what);

@@ -46,7 +46,7 @@ class EntryFileReader {
       : file_(std::move(file)), index_(first), end_(end) {}
 
   Result<void> read_more();
-  tl::unexpected<Error> damaged(const std::string& why) const;
+  std::unexpected<Error> damaged(const std::string& why) const;
 
   std::unique_ptr<storage::Disk> file_;
   Index index_;  // of the next entry

@@ -24,7 +24,7 @@ Result<std::unique_ptr<LogFiller>> LogFiller::create(const std::filesystem::path
   events.on_failure = [own = filler.get()](Error error) { own->tell(std::move(error)); };
   events.on_room_missing = [own = filler.get()](const Error& error, std::uint64_t) { own->tell(error); };
   auto opened = storage::LogStore::open(log, {}, std::move(events));
-  if (!opened) return tl::unexpected(std::move(opened.error()));
+  if (!opened) return std::unexpected(std::move(opened.error()));
   filler->store_ = std::move(opened->store);
   return filler;
 }
@@ -43,7 +43,7 @@ Result<void> LogFiller::wait_for_room(std::uint64_t bytes) {
   std::unique_lock lock(mutex_);
   while (!problem_ && (!store_->fits(bytes) || store_->unsynced_bytes() > unsynced_bytes_max))
     changed_.wait_for(lock, looks_every);
-  if (problem_) return tl::unexpected(*problem_);
+  if (problem_) return std::unexpected(*problem_);
   return {};
 }
 
@@ -59,7 +59,7 @@ Result<void> LogFiller::finish() {
   {
     std::unique_lock lock(mutex_);
     changed_.wait(lock, [this] { return problem_ || durable_ >= last_; });
-    if (problem_) return tl::unexpected(*problem_);
+    if (problem_) return std::unexpected(*problem_);
   }
   store_->close();
   store_.reset();

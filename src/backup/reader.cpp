@@ -43,7 +43,7 @@ Result<Reader> Reader::open(std::shared_ptr<Stream> stream, const Progress& prog
     return surveyor.add(index, *entry);
   };
   if (auto done = stream->read(0, std::numeric_limits<Index>::max(), visitor, progress); !done)
-    return tl::unexpected(std::move(done.error()));
+    return std::unexpected(std::move(done.error()));
   stream->describe(contents);
   reader.stream_ = std::move(stream);
   reader.first_survey_ = std::move(surveyor).finish(contents.complete_to_ms);
@@ -58,7 +58,7 @@ Result<Reader> Reader::open(const std::filesystem::path& path) {
                                           " is not a backup, or its first run was interrupted early: " +
                                           "it has no " + contents_name);
   }
-  if (!text) return tl::unexpected(text.error());
+  if (!text) return std::unexpected(text.error());
   auto contents = decode_contents(*text);
   if (!contents)
     return failure(contents.error().code, (path / contents_name).string() + ": " + contents.error().what);
@@ -75,13 +75,13 @@ Result<replication::SnapshotPtr> Reader::snapshot(Index base) {
     found = visited;
     return Result<void>();
   };
-  return stream_->read(base == contents_.base ? 0 : base, base, visitor, {}).map([&] { return found; });
+  return stream_->read(base == contents_.base ? 0 : base, base, visitor, {}).transform([&] { return found; });
 }
 
 Result<void> Reader::for_each_entry(const Stretch& stretch, const VisitEntry& visit) {
   if (stream_) return stream_->read(stretch.base + 1, stretch.last, {.on_entry = visit}, {});
   const auto files = list_entry_files(*folder_);
-  if (!files) return tl::unexpected(files.error());
+  if (!files) return std::unexpected(files.error());
   for (Index index = stretch.base; index < stretch.last;) {
     const Index first = index + 1;
     if (!std::ranges::binary_search(*files, first)) {
@@ -91,10 +91,10 @@ Result<void> Reader::for_each_entry(const Stretch& stretch, const VisitEntry& vi
     const bool is_newest = first == contents_.newest_file;
     auto file = is_newest ? EntryFileReader::open(*folder_, first, contents_.newest_end)
                           : EntryFileReader::open(*folder_, first);
-    if (!file) return tl::unexpected(std::move(file.error()));
+    if (!file) return std::unexpected(std::move(file.error()));
     do {
       const auto entry = file->next();
-      if (!entry) return tl::unexpected(entry.error());
+      if (!entry) return std::unexpected(entry.error());
       if (auto visited = visit(++index, *entry); !visited) return visited;
     } while (!file->is_at_end() && index < stretch.last);
   }
@@ -209,13 +209,13 @@ std::uint64_t count_kept(const state::Topics& topics, const state::Topic& topic,
 }
 
 Result<Survey> Reader::survey(const Progress& progress) {
-  if (const auto usable = usable_stretches(contents_); !usable) return tl::unexpected(usable.error());
+  if (const auto usable = usable_stretches(contents_); !usable) return std::unexpected(usable.error());
   if (first_survey_) return *std::exchange(first_survey_, std::nullopt);
   Surveyor surveyor(stretches_of(contents_).back().base);
   const Visitor visitor{[&](const storage::ArchiveChunk& chunk) { return surveyor.add(chunk); },
                         [&](const replication::SnapshotPtr& found) { return surveyor.add(found); },
                         [&](Index index, const EntryPtr& entry) { return surveyor.add(index, *entry); }};
-  return read(contents_.position(), visitor, progress).map([&] {
+  return read(contents_.position(), visitor, progress).transform([&] {
     return std::move(surveyor).finish(contents_.complete_to_ms);
   });
 }

@@ -128,7 +128,7 @@ Result<void> move_durably(const fs::path& from, const fs::path& to) {
 
 Result<RebuildPlan> plan_rebuild(const fs::path& log, const Progress& progress) {
   RebuildPlan plan{.log = std::make_shared<DamagedLog>(log)};
-  if (auto scanned = plan.log->scan(progress); !scanned) return tl::unexpected(scanned.error());
+  if (auto scanned = plan.log->scan(progress); !scanned) return std::unexpected(scanned.error());
   const state::Topics& topics = plan.log->state().logs();
   const state::LiveTable table = state::live_table_of(plan.log->state());
   std::map<PartitionId, Coverage> coverages;
@@ -145,7 +145,7 @@ Result<RebuildPlan> plan_rebuild(const fs::path& log, const Progress& progress) 
         return Result<void>();
       },
       progress);
-  if (!visited) return tl::unexpected(visited.error());
+  if (!visited) return std::unexpected(visited.error());
   for (auto& [id, coverage] : coverages) {
     coverage.finish();
     if (coverage.missing() > 0) plan.missing[topics.find(coverage.topic())->name] += coverage.missing();
@@ -178,7 +178,7 @@ Result<Restored> begin_rebuild(const storage::DataDirectory& directory, const Re
   const auto moved = storage::sync_directory(directory.path()).and_then([&] {
     return move_durably(directory.log_path(), aside / "log");
   });
-  if (!moved) return tl::unexpected(moved.error());
+  if (!moved) return std::unexpected(moved.error());
   return restored;
 }
 

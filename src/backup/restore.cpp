@@ -102,11 +102,11 @@ class Restoration {
     const auto chosen =
         choose_epoch(reached_ms_, std::max(options.written_ms, from_.contents().complete_to_ms),
                      options.accepts_clock || !options.only_topic.empty());
-    if (!chosen) return tl::unexpected(chosen.error());
+    if (!chosen) return std::unexpected(chosen.error());
     restored_.doubts_clock = chosen->doubts_clock;
     used_offsets_.update(options.used_later);
     auto skips = used_offsets_.skips_for(state_.logs(), options.skip_rule, chosen->epoch);
-    if (!skips) return tl::unexpected(std::move(skips.error()));
+    if (!skips) return std::unexpected(std::move(skips.error()));
     restored_.skips = *std::move(skips);
     storage::Identity identity;
     identity.cluster = random_name();
@@ -150,9 +150,9 @@ class Restoration {
   }
 
   Result<Restored> write(const fs::path& log, const Progress& progress) && {
-    if (auto written = write_base(log); !written) return tl::unexpected(std::move(written.error()));
+    if (auto written = write_base(log); !written) return std::unexpected(std::move(written.error()));
     auto archive = restore_archive(from_, log, plan_, state_.logs(), progress);
-    if (!archive) return tl::unexpected(std::move(archive.error()));
+    if (!archive) return std::unexpected(std::move(archive.error()));
     restored_.cluster = state_.cluster();
     restored_.cut = std::move(archive->cut);
     restored_.expired_topics = std::move(archive->expired_topics);
@@ -176,7 +176,7 @@ class Restoration {
     // A store may take gigabytes, so the later one is freed first.
     state_ = state::State();
     auto base = from_.snapshot(point.stretch.base).and_then(state_of);
-    if (!base) return tl::unexpected(std::move(base.error()));
+    if (!base) return std::unexpected(std::move(base.error()));
     state_ = *std::move(base);
     restored_.last_time_ms = 0;
     bool is_over = false;
@@ -227,7 +227,7 @@ class Restoration {
   // The promise marks the log as used, so that no start takes an interrupted restore for a new node.
   Result<void> write_base(const fs::path& path) const {
     const auto log = LogFiller::create(path);
-    if (!log) return tl::unexpected(log.error());
+    if (!log) return std::unexpected(log.error());
     auto written = (*log)->write(replication::PromiseRecord{plan_.ballot});
     if (written) written = (*log)->write(replication::InstallRecord{base_});
     return written ? (*log)->finish() : written;
@@ -294,27 +294,27 @@ std::uint64_t space_to_restore(const Survey& survey) {
 
 Result<Restored> restore(Reader& from, const fs::path& data_directory, const LogLimit& limit,
                          const Progress& progress, const RestoreOptions& options) {
-  if (auto unused = check_unused(data_directory); !unused) return tl::unexpected(std::move(unused.error()));
+  if (auto unused = check_unused(data_directory); !unused) return std::unexpected(std::move(unused.error()));
   const auto point = options.point ? Result<RestorePoint>(*options.point) : find_restore_point(from, limit);
-  if (!point) return tl::unexpected(point.error());
+  if (!point) return std::unexpected(point.error());
   auto survey = from.survey(partition_of(progress, 0, 0.4));
-  if (!survey) return tl::unexpected(std::move(survey.error()));
+  if (!survey) return std::unexpected(std::move(survey.error()));
   Restoration restoration(from, limit, *std::move(survey));
   const auto identity =
       restoration.go_to(*point).and_then([&] { return restoration.found_cluster(options); });
-  if (!identity) return tl::unexpected(identity.error());
+  if (!identity) return std::unexpected(identity.error());
   if (auto fits = check_space(data_directory, restoration.plan_archive(options)); !fits)
-    return tl::unexpected(std::move(fits.error()));
+    return std::unexpected(std::move(fits.error()));
 
   auto directory = storage::DataDirectory::open(data_directory);
-  if (!directory) return tl::unexpected(std::move(directory.error()));
+  if (!directory) return std::unexpected(std::move(directory.error()));
   // Reading the backup may have taken hours, in which a node may have used the directory.
   if (auto cleared = check_unused(data_directory).and_then([&] { return clear(*directory); }); !cleared)
-    return tl::unexpected(std::move(cleared.error()));
+    return std::unexpected(std::move(cleared.error()));
   auto restored = std::move(restoration).write(directory->log_path(), partition_of(progress, 0.4, 1));
   if (!restored) return restored;
   if (auto ended = end_restore(*directory, *identity, options.bucket_url); !ended)
-    return tl::unexpected(std::move(ended.error()));
+    return std::unexpected(std::move(ended.error()));
   return restored;
 }
 

@@ -58,7 +58,7 @@ class WindowSearch {
 
   Result<void> add(Reader& from, const Stretch& stretch) {
     const auto state = from.snapshot(stretch.base).and_then(state_of);
-    if (!state) return tl::unexpected(state.error());
+    if (!state) return std::unexpected(state.error());
     state::Tables tables = *state;
     Window& window = windows_.emplace_back(Window{stretch});
     window.last.offset = follow_topic(tables);
@@ -99,7 +99,7 @@ class WindowSearch {
   }
 
  private:
-  static tl::unexpected<Error> refused(const std::string& why) {
+  static std::unexpected<Error> refused(const std::string& why) {
     return failure(std::errc::invalid_argument, why);
   }
 
@@ -131,24 +131,24 @@ class WindowSearch {
 
 Result<RestorePoint> find_restore_point(Reader& from, const LogLimit& limit) {
   auto usable = usable_stretches(from.contents());
-  if (!usable) return tl::unexpected(usable.error());
+  if (!usable) return std::unexpected(usable.error());
   while (limit.last_entry && usable->back().base > *limit.last_entry) usable->pop_back();
   const bool needs_no_search = usable->back().base == 0 && limit.log.empty() && limit.partition == 0;
   if (needs_no_search || (!limit.offset && !limit.time_ms)) return RestorePoint{usable->back()};
   WindowSearch search(limit);
   for (const Stretch& stretch : *usable) {
-    if (auto added = search.add(from, stretch); !added) return tl::unexpected(std::move(added.error()));
+    if (auto added = search.add(from, stretch); !added) return std::unexpected(std::move(added.error()));
   }
   return search.choose();
 }
 
 Result<LastSeen> find_last_seen(Reader& from, const std::string& name, std::uint32_t partition) {
   const auto usable = usable_stretches(from.contents());
-  if (!usable) return tl::unexpected(usable.error());
+  if (!usable) return std::unexpected(usable.error());
   LastSeen seen;
   for (const Stretch& stretch : *usable) {
     const auto base = from.snapshot(stretch.base).and_then(state_of);
-    if (!base) return tl::unexpected(base.error());
+    if (!base) return std::unexpected(base.error());
     state::Tables tables = *base;
     const auto look = [&](Index index, std::uint64_t time_ms) {
       const state::Topic* topic = tables.logs().find(name);
@@ -165,7 +165,7 @@ Result<LastSeen> find_last_seen(Reader& from, const std::string& name, std::uint
       look(index, entry->time_ms);
       return Result<void>();
     });
-    if (!read) return tl::unexpected(read.error());
+    if (!read) return std::unexpected(read.error());
   }
   if (seen.index == 0) return failure(std::errc::invalid_argument, "the backup has no topic " + name);
   return seen;

@@ -120,9 +120,9 @@ Result<RestoredArchive> restore_archive(Reader& from, const std::filesystem::pat
                                         const Progress& progress) {
   storage::PosixFolder folder(log);
   const auto segments = storage::list_segments(folder);
-  if (!segments) return tl::unexpected(segments.error());
+  if (!segments) return std::unexpected(segments.error());
   const auto opened = storage::Archive::open(folder, segments->front().header.log);
-  if (!opened) return tl::unexpected(opened.error());
+  if (!opened) return std::unexpected(opened.error());
   storage::Archive& archive = **opened;
 
   ArchiveFiller filler(archive, plan, topics);
@@ -134,7 +134,7 @@ Result<RestoredArchive> restore_archive(Reader& from, const std::filesystem::pat
   });
   return begun.and_then([&] { return read_as_chunks(from, plan, pack, progress); })
       .and_then([&] { return pack(own_entries); })
-      .map([&] { return filler.result(); });
+      .transform([&] { return filler.result(); });
 }
 
 }  // namespace bellwether::backup

@@ -22,7 +22,7 @@ Result<void> Surveyor::add(const replication::SnapshotPtr& snapshot) {
   if (snapshot->index < base_) return {};
   // A store may take gigabytes, so the earlier one is freed first.
   survey_.state = state::State();
-  return replication::decoded_state_of(*snapshot).map(
+  return replication::decoded_state_of(*snapshot).transform(
       [this](state::State decoded) { survey_.state = std::move(decoded); });
 }
 

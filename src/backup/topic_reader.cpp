@@ -23,19 +23,19 @@ Result<TopicReader> TopicReader::open(Reader& from, const std::filesystem::path&
   if (!limit.time_ms) {
     const auto seen =
         options.last_seen ? Result<LastSeen>(*options.last_seen) : find_last_seen(from, limit.log);
-    if (!seen) return tl::unexpected(seen.error());
+    if (!seen) return std::unexpected(seen.error());
     limit.last_entry = seen->index;
     // The caller has searched without this bound.
     options.point.reset();
     reader.namesake_ms_ = seen->namesake_ms;
   }
   auto restored = restore(from, scratch, limit, progress, options);
-  if (!restored) return tl::unexpected(std::move(restored.error()));
+  if (!restored) return std::unexpected(std::move(restored.error()));
   reader.restored_ = *std::move(restored);
   // The log brings its own copy of the state.
   reader.restored_.state = state::State();
   auto log = storage::LogStore::open(scratch / "log", {.may_create = false}, {});
-  if (!log) return tl::unexpected(std::move(log.error()));
+  if (!log) return std::unexpected(std::move(log.error()));
   reader.log_ = *std::move(log);
   if (reader.state().logs().find(limit.log) == nullptr)
     return failure(std::errc::invalid_argument, "there was no topic " + limit.log + " at that time");
@@ -63,7 +63,7 @@ Result<void> TopicReader::keep_committed(const state::Partition& partition,
   while (const auto from = filter.wants()) {
     state::StoredRange list{txn::abort_list_of(partition.id), *from, partition.aborts_end};
     const auto items = read_some(list);
-    if (!items) return tl::unexpected(items.error());
+    if (!items) return std::unexpected(items.error());
     const auto takes = [&filter](const StoredBatch& item) { return !filter.wants() || filter.take(item); };
     if (items->empty() || !std::ranges::all_of(*items, takes))
       return failure(std::errc::bad_message, "the abort of a transaction is missing from the backup");
@@ -86,7 +86,7 @@ Result<void> TopicReader::read(const state::Partition& partition, const Visit& v
     state::StoredRange range = partition.range_at(offset);
     const Offset first = range.first;
     auto batches = read_some(range);
-    if (!batches) return tl::unexpected(std::move(batches.error()));
+    if (!batches) return std::unexpected(std::move(batches.error()));
     if (auto kept = keep_committed(partition, *batches); !kept) return kept;
     if (auto visited = visit(*batches, first); !visited) return visited;
     offset = range.first;

@@ -49,14 +49,14 @@ Result<storage::FileHandle> lock_folder(const fs::path& path) {
 Result<Writer> Writer::open(const fs::path& path) {
   if (std::error_code unknown; !fs::exists(path, unknown)) {
     if (auto made = storage::make_private_directory(path); !made)
-      return tl::unexpected(std::move(made.error()));
+      return std::unexpected(std::move(made.error()));
   }
-  if (auto ours = check_use(path); !ours) return tl::unexpected(std::move(ours.error()));
+  if (auto ours = check_use(path); !ours) return std::unexpected(std::move(ours.error()));
   auto lock = lock_folder(path);
-  if (!lock) return tl::unexpected(std::move(lock.error()));
+  if (!lock) return std::unexpected(std::move(lock.error()));
   Writer writer(path, *std::move(lock));
-  if (auto read = writer.read_contents(); !read) return tl::unexpected(std::move(read.error()));
-  if (auto removed = writer.remove_rest(); !removed) return tl::unexpected(std::move(removed.error()));
+  if (auto read = writer.read_contents(); !read) return std::unexpected(std::move(read.error()));
+  if (auto removed = writer.remove_rest(); !removed) return std::unexpected(std::move(removed.error()));
   return writer;
 }
 
@@ -65,7 +65,7 @@ Result<void> Writer::read_contents() {
   if (auto synced = folder_->sync(); !synced) return synced;
   const auto text = storage::read_whole_file(path_ / contents_name);
   if (!text && text.error().code == std::errc::no_such_file_or_directory) return {};
-  if (!text) return tl::unexpected(text.error());
+  if (!text) return std::unexpected(text.error());
   auto contents = decode_contents(*text);
   if (!contents)
     return failure(contents.error().code, (path_ / contents_name).string() + ": " + contents.error().what);
@@ -75,7 +75,7 @@ Result<void> Writer::read_contents() {
 
 Result<void> Writer::remove_rest_of_gaps() {
   const auto names = folder_->list();
-  if (!names) return tl::unexpected(names.error());
+  if (!names) return std::unexpected(names.error());
   for (const std::string& name : *names) {
     const bool is_rest = storage::number_in_name(name, archive_suffix) > contents_.position() ||
                          storage::number_in_name(name, ".checkpoint") > contents_.last ||
@@ -89,7 +89,7 @@ Result<void> Writer::remove_rest_of_gaps() {
 Result<void> Writer::remove_rest() {
   if (auto removed = remove_rest_of_gaps(); !removed) return removed;
   const auto files = list_entry_files(*folder_);
-  if (!files) return tl::unexpected(files.error());
+  if (!files) return std::unexpected(files.error());
   for (const Index first : *files) {
     if (first <= contents_.newest_file) continue;
     if (auto removed = folder_->remove(entry_file_name(first)); !removed) return removed;
@@ -117,7 +117,7 @@ Result<void> Writer::add_archived(const Bytes& encoded) {
   if (!archive_file_) {
     const ArchiveFile next{.from = chunk->from};
     auto created = folder_->create(archive_file_name(next));
-    if (!created) return tl::unexpected(std::move(created.error()));
+    if (!created) return std::unexpected(std::move(created.error()));
     archive_file_ = *std::move(created);
     contents_.archives.push_back(next);
     contents_.version = std::max(contents_.version, version_for_level(state::retention_level));
@@ -147,7 +147,7 @@ Result<void> Writer::add_base(const SnapshotName& name, const Bytes& state) {
 Result<void> Writer::begin_file() {
   const Index first = contents_.last + 1;
   auto file = folder_->create(entry_file_name(first));
-  if (!file) return tl::unexpected(std::move(file.error()));
+  if (!file) return std::unexpected(std::move(file.error()));
   file_ = *std::move(file);
   const auto header = entry_file_header(first);
   const storage::Piece piece(header);
@@ -168,7 +168,7 @@ Result<void> Writer::add(std::span<const EntryPtr> entries) {
   }
   if (!file_) {
     auto file = folder_->open(entry_file_name(contents_.newest_file));
-    if (!file) return tl::unexpected(std::move(file.error()));
+    if (!file) return std::unexpected(std::move(file.error()));
     file_ = *std::move(file);
   }
   std::vector<storage::Piece> pieces;

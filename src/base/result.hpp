@@ -2,11 +2,10 @@
 // Errors: `what` names the thing and the next step, ready to be shown to a person.
 #pragma once
 
+#include <expected>
 #include <string>
 #include <system_error>
 #include <utility>
-
-#include "base/expected.hpp"
 
 namespace bellwether {
 
@@ -16,12 +15,12 @@ struct Error {
 };
 
 template <typename T>
-using Result = tl::expected<T, Error>;
+using Result = std::expected<T, Error>;
 
-inline tl::unexpected<Error> failure(std::error_code code, std::string what) {
-  return tl::unexpected<Error>(Error{code, std::move(what)});
+inline std::unexpected<Error> failure(std::error_code code, std::string what) {
+  return std::unexpected<Error>(Error{code, std::move(what)});
 }
-inline tl::unexpected<Error> failure(std::errc code, std::string what) {
+inline std::unexpected<Error> failure(std::errc code, std::string what) {
   return failure(std::make_error_code(code), std::move(what));
 }
 

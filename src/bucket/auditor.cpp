@@ -64,7 +64,7 @@ Result<std::uint64_t> Auditor::audit() {
     return findings.leader.newest_upload_by_series;
   });
   auto listing = around_.folder.list(around_.store);
-  if (!listing) return tl::unexpected(listing.error());
+  if (!listing) return std::unexpected(listing.error());
   const LogState state = around_.member.state();
   const Periods& periods = around_.periods;
   if (state.term != term_) return periods.minute;

@@ -34,14 +34,14 @@ bool Checker::step_auditor(const LogState& state) {
 
 Result<std::uint64_t> Checker::check() {
   const auto ends = find_series_ends(around_, around_.member.state());
-  if (!ends) return tl::unexpected(ends.error());
-  if (auto renewed = around_.store.check_renewal(); !renewed) return tl::unexpected(renewed.error());
+  if (!ends) return std::unexpected(ends.error());
+  if (auto renewed = around_.store.check_renewal(); !renewed) return std::unexpected(renewed.error());
   std::vector<std::string> problems;
   RestorePoint latest;
   for (const SeriesEnd& end : *ends) {
     if (!end.point || end.point->name.time_ms < latest.time_ms) continue;
     const auto read = read_back(end.point->name);
-    if (!read && read.error().code == unavailable) return tl::unexpected(read.error());
+    if (!read && read.error().code == unavailable) return std::unexpected(read.error());
     if (!read) problems = {read.error().what};
     latest = {end.point->name.last, end.point->name.time_ms,
               end.first.parent == no_parent ? end.point->chain.bytes : 0};
@@ -74,7 +74,7 @@ Result<std::uint64_t> Checker::check() {
 Result<void> Checker::read_back(const ObjectName& point) {
   const auto body = around_.folder.get(around_.store, point);
   if (body) return {};
-  if (!is_loss(body.error())) return tl::unexpected(body.error());
+  if (!is_loss(body.error())) return std::unexpected(body.error());
   around_.findings.with([&](Findings& findings) {
     if (findings.damaged_objects.insert(point.id).second) findings.leader.wants_listing = true;
   });

@@ -17,7 +17,7 @@ using Texts = std::vector<std::string_view>;
 
 constexpr int credentials_depth_max = 4;
 
-tl::unexpected<Error> bad_credentials(std::string why) {
+std::unexpected<Error> bad_credentials(std::string why) {
   return failure(std::errc::invalid_argument, std::move(why));
 }
 

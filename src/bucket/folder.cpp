@@ -15,10 +15,10 @@ Result<void> Folder::check_mark(const std::string& found) const {
 
 Result<Listing> Folder::list(ObjectStore& store) const {
   auto folders = list_folders(store, path_);
-  if (!folders) return tl::unexpected(folders.error());
+  if (!folders) return std::unexpected(folders.error());
   ObjectsByMark& objects = (*folders)[path_];
   for (const auto& [found, listed] : objects) {
-    if (const auto ours = check_mark(found); !ours) return tl::unexpected(ours.error());
+    if (const auto ours = check_mark(found); !ours) return std::unexpected(ours.error());
   }
   return Listing(std::move(objects[cipher_.mark()]));
 }
@@ -33,7 +33,7 @@ Result<ObjectBody> Folder::get(ObjectStore& store, const ObjectName& name) const
     return failure(missing, "the object " + key_of(name) + " is missing");
   if (!object && object.error().code == in_archive)
     return failure(in_archive, "the object " + key_of(name) + " is archived: " + object.error().what);
-  if (!object) return tl::unexpected(object.error());
+  if (!object) return std::unexpected(object.error());
   const auto plain = cipher_.decrypt(label_of(name), *std::move(object));
   Result<ObjectBody> body = plain ? decode_body(name.id, *plain) : failure(damaged, "it cannot be decrypted");
   if (body || body.error().code != damaged) return body;
@@ -51,7 +51,7 @@ Result<std::map<std::string, ObjectsByMark>> list_folders(ObjectStore& store, co
     if (const auto key = parse_key(listed.key))
       folders[key->folder][key->mark].push_back({key->name, listed.bytes, listed.is_archived});
   };
-  return store.list(prefix, visit).map([&] { return std::move(folders); });
+  return store.list(prefix, visit).transform([&] { return std::move(folders); });
 }
 
 Result<void> check_marks(const ObjectsByMark& objects, const std::string& own_mark) {

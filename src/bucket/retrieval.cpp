@@ -20,7 +20,7 @@ constexpr const char* remedy_for_lost_object =
     "\nIf the cluster still runs, bellwetherctl backup --verify-bucket makes it upload a new full copy. If "
     "the bucket keeps versions, bring the object's earlier version back";
 
-tl::unexpected<Error> not_retrieved(std::string why) {
+std::unexpected<Error> not_retrieved(std::string why) {
   return failure(std::errc::invalid_argument, std::move(why));
 }
 
@@ -134,7 +134,7 @@ class Retrieval {
   Result<Retrieved> of_named(const ObjectName& name) {
     const ListedObject* point = listing_.find(name.id);
     if (point == nullptr || !is_restore_point(*point)) return refused("the bucket has no such restore point");
-    return fetch(*point).map([&](backup::Reader reader) { return finish(*point, std::move(reader)); });
+    return fetch(*point).transform([&](backup::Reader reader) { return finish(*point, std::move(reader)); });
   }
 
   Result<Retrieved> of_best() {
@@ -149,11 +149,11 @@ class Retrieval {
     std::string reasons;
     for (const ListedObject* point : points) {
       auto reader = fetch(*point);
-      if (!reader) return tl::unexpected(reader.error());
+      if (!reader) return std::unexpected(reader.error());
       const auto found = find_limit(*reader, point == points.front());
       if (found) return finish(*point, *std::move(reader));
       if (points.size() == 1 || found.error().code != std::errc::invalid_argument)
-        return tl::unexpected(found.error());
+        return std::unexpected(found.error());
       reasons += "\n  series " + std::to_string(point->name.series) + ": " + found.error().what;
     }
     return not_retrieved("no series of the backup has that:" + reasons);
@@ -170,7 +170,7 @@ class Retrieval {
     });
   }
 
-  tl::unexpected<Error> refused(std::string why, const ListedObject* also = nullptr) const {
+  std::unexpected<Error> refused(std::string why, const ListedObject* also = nullptr) const {
     Listing::Objects points = listing_.best_of_each_series(&ListedObject::is_restorable);
     if (also != nullptr && also->is_whole && std::ranges::count(points, also) == 0) points.push_back(also);
     why += points.empty() ? ". No restore point is whole"
@@ -180,8 +180,8 @@ class Retrieval {
     return not_retrieved(std::move(why));
   }
 
-  tl::unexpected<Error> refused_for_loss(std::string why) const {
-    return not_retrieved(refused(std::move(why)).value().what + remedy_for_lost_object);
+  std::unexpected<Error> refused_for_loss(std::string why) const {
+    return not_retrieved(refused(std::move(why)).error().what + remedy_for_lost_object);
   }
 
   Result<backup::Reader> fetch(const ListedObject& point) {
@@ -203,7 +203,7 @@ class Retrieval {
     if (limit.offset || (!limit.log.empty() && !limit.time_ms)) {
       const auto seen = backup::find_last_seen(
           reader, limit.log.empty() ? std::string(messages_log_name) : limit.log, limit.partition);
-      if (!seen) return tl::unexpected(seen.error());
+      if (!seen) return std::unexpected(seen.error());
       options_.last_seen = *seen;
       if (!limit.time_ms && !topic_) {
         topic_ = seen->id;
@@ -214,7 +214,7 @@ class Retrieval {
       reaches = reaches || (limit.offset && *limit.offset <= seen->end);
     }
     if (!reaches && !may_end_before) return not_retrieved("it ends earlier, at " + rfc3339(end_ms));
-    return backup::find_restore_point(reader, limit).map([this](const backup::RestorePoint& found) {
+    return backup::find_restore_point(reader, limit).transform([this](const backup::RestorePoint& found) {
       options_.point = found;
     });
   }
@@ -251,7 +251,7 @@ Result<Retrieved> retrieve_from(const RetrievalRequest& request, const std::stri
   if (const auto ours = check_marks(objects, mark); !ours && (!named || named->mark != mark)) {
     const Listing own(objects[mark]);
     const ListedObject* point = own.best(&ListedObject::is_restorable);
-    if (point == nullptr) return tl::unexpected(ours.error());
+    if (point == nullptr) return std::unexpected(ours.error());
     return not_retrieved("a part of " + ours.error().what + ". To use the other part, give this URL:" +
                          line_of_point(settings.url + ObjectKey{path, mark, point->name}.text(), point));
   }
@@ -267,10 +267,10 @@ Result<Retrieved> retrieve(const RetrievalRequest& request) {
   const std::string& prefix = named ? named->folder : settings.prefix;
   const std::unique_ptr<ObjectStore> store = request.open_store();
   auto folders = list_for_reading(*store, prefix);
-  if (!folders) return tl::unexpected(folders.error());
+  if (!folders) return std::unexpected(folders.error());
   const auto path = named && folders->contains(prefix) ? Result<std::string>(prefix)
                                                        : choose_folder(*store, *folders, settings, prefix);
-  if (!path) return tl::unexpected(path.error());
+  if (!path) return std::unexpected(path.error());
   auto retrieved = retrieve_from(request, *path, folders->at(*path), named);
   if (!retrieved || !request.is_for_new_cluster) return retrieved;
 

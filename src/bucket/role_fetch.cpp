@@ -40,7 +40,7 @@ class RoleFetch {
         caller_(executor, source_.server, role_request_timeout) {}
 
   asio::awaitable<Result<AccessKey>> run() {
-    if (auto read = read_token(); !read) co_return tl::unexpected(read.error());
+    if (auto read = read_token(); !read) co_return std::unexpected(read.error());
     Result<std::string> body = std::string();
     if (source_.kind == RoleSource::Kind::web_identity) {
       body = co_await assume_role();
@@ -50,7 +50,7 @@ class RoleFetch {
     } else {
       body = co_await ask_instance();
     }
-    if (!body) co_return tl::unexpected(body.error());
+    if (!body) co_return std::unexpected(body.error());
     const auto key = source_.kind == RoleSource::Kind::web_identity ? checked_key(sts_key_in(*body))
                                                                     : parse_credentials(*body, {});
     if (key) co_return key;
@@ -58,7 +58,7 @@ class RoleFetch {
   }
 
  private:
-  tl::unexpected<Error> failed(std::errc code, const std::string& what) const {
+  std::unexpected<Error> failed(std::errc code, const std::string& what) const {
     return failure(code,
                    "the role's key cannot be fetched from " + source_.name() + ": " + what + "; " + remedy_);
   }

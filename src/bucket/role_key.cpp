@@ -21,10 +21,10 @@ Result<AccessKey> RoleKey::get(const Fetch& fetch, const std::function<bool()>& 
     // A fetch that its own thread has cancelled says nothing about the source.
     if (!key && is_cancelled()) return key;
     next_fetch_ = now_() + (key ? std::chrono::seconds(fetched_every) : retried_after);
-    last_fetch_ = key.map([this](const AccessKey& fresh) { key_ = fresh; });
+    last_fetch_ = key.transform([this](const AccessKey& fresh) { key_ = fresh; });
   }
   if (key_) return *key_;
-  return tl::unexpected(last_fetch_.error());
+  return std::unexpected(last_fetch_.error());
 }
 
 void RoleKey::skip_pauses() {

@@ -9,7 +9,7 @@ namespace {
 
 using Kind = RoleSource::Kind;
 
-tl::unexpected<Error> bad_role(const std::string& why) {
+std::unexpected<Error> bad_role(const std::string& why) {
   return failure(std::errc::invalid_argument, "--bucket-role cannot work: " + why);
 }
 
@@ -44,13 +44,13 @@ Result<RoleSource> web_identity_source(const settings::Environment& environment,
   const std::string named = variable_among(environment, {"AWS_ENDPOINT_URL_STS", "AWS_ENDPOINT_URL"});
   return role_url(named.empty() ? "https://" + aws_host("sts", region, environment) : named,
                   "AWS_ENDPOINT_URL_STS or AWS_ENDPOINT_URL")
-      .map([&source](transport::Url url) { return source.server = std::move(url), source; });
+      .transform([&source](transport::Url url) { return source.server = std::move(url), source; });
 }
 
 Result<RoleSource> container_source(const settings::Environment& environment, const std::string& text,
                                     const std::string& variable) {
   auto url = role_url(text, variable);
-  if (!url) return tl::unexpected(url.error());
+  if (!url) return std::unexpected(url.error());
   if (!url->uses_tls && !is_container_agent(url->address.host))
     return bad_role(variable + " needs https, unless it names loopback or the agent of ECS or EKS");
   return RoleSource{Kind::container, *std::move(url),
@@ -68,7 +68,7 @@ Result<RoleSource> instance_source(const settings::Environment& environment) {
     text = has_value(environment, "AWS_EC2_METADATA_SERVICE_ENDPOINT_MODE", "ipv6")
                ? "http://[fd00:ec2::254]"
                : "http://169.254.169.254";
-  return role_url(text, "AWS_EC2_METADATA_SERVICE_ENDPOINT").map([](transport::Url url) {
+  return role_url(text, "AWS_EC2_METADATA_SERVICE_ENDPOINT").transform([](transport::Url url) {
     if (url.path.ends_with('/')) url.path.pop_back();
     return RoleSource{Kind::instance, std::move(url)};
   });

@@ -29,7 +29,7 @@ class S3Store final : public ObjectStore {
     S3Request request = request_for("PUT", key);
     request.headers["content-md5"] = md5_of(body.text());
     request.body = body.text();
-    return perform("write to", request, xml_bytes_max, body).map([](const std::string&) {});
+    return perform("write to", request, xml_bytes_max, body).transform([](const std::string&) {});
   }
 
   Result<std::string> get(const std::string& key) override {
@@ -39,13 +39,13 @@ class S3Store final : public ObjectStore {
   Result<void> probe(const std::string& key) override {
     S3Request request = request_for("GET", key);
     request.headers["range"] = "bytes=0-0";
-    return perform("read from", request, object_bytes_max).map([](const std::string&) {});
+    return perform("read from", request, object_bytes_max).transform([](const std::string&) {});
   }
 
   Result<void> remove(const std::string& key) override {
     const auto removed = perform("delete from", request_for("DELETE", key), xml_bytes_max);
     if (removed || removed.error().code == missing) return {};
-    return tl::unexpected(removed.error());
+    return std::unexpected(removed.error());
   }
 
   Result<void> list(const std::string& prefix, const Visit& visit) override {
@@ -53,7 +53,7 @@ class S3Store final : public ObjectStore {
     request.query = {{"list-type", "2"}, {"prefix", prefix}};
     for (std::size_t pages = 0; pages < listing_pages_max; ++pages) {
       const auto page = fetch_page(request);
-      if (!page) return tl::unexpected(page.error());
+      if (!page) return std::unexpected(page.error());
       for (const ListedKey& key : page->keys) visit(key);
       if (page->next_token.empty()) return {};
       request.query["continuation-token"] = page->next_token;
@@ -87,7 +87,7 @@ class S3Store final : public ObjectStore {
 
   Result<ListingPage> fetch_page(const S3Request& request) {
     const auto xml = perform("list", request, xml_bytes_max);
-    if (!xml) return tl::unexpected(xml.error());
+    if (!xml) return std::unexpected(xml.error());
     if (auto page = parse_listing(*xml)) return *std::move(page);
     return failure(
         unavailable,
@@ -116,7 +116,7 @@ class S3Store final : public ObjectStore {
   Result<std::string> perform_once(const S3Request& request, std::size_t bytes_max, const Bytes& body) {
     has_role_key_expired_ = false;
     const auto key = settings_.role ? role_key() : settings_.access_key();
-    if (!key) return tl::unexpected(key.error());
+    if (!key) return std::unexpected(key.error());
     const std::string headers = signed_headers(request, *key, settings_.region, now_ms_());
     outcome_ = failure(unavailable, "the request was cancelled");
     transport::HttpCaller::Request signed_request{request.method, target_of(request), headers, body,

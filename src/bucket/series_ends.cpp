@@ -40,11 +40,11 @@ class EndSearch {
 
   Result<SeriesEnds> run() const {
     const auto folders = list_series();
-    if (!folders) return tl::unexpected(folders.error());
+    if (!folders) return std::unexpected(folders.error());
     SeriesEnds ends;
     for (const auto& [series, path] : *folders) {
       const auto end = find_end(series, path);
-      if (!end) return tl::unexpected(end.error());
+      if (!end) return std::unexpected(end.error());
       if (ends.empty()) {
         ends.push_back(*end);
       } else if (end->point) {
@@ -61,7 +61,7 @@ class EndSearch {
 
   Result<PathsBySeries> list_series() const {
     const auto page = around_.store.list_page({.prefix = around_.folder.path(), .lists_folders = true});
-    if (!page) return tl::unexpected(page.error());
+    if (!page) return std::unexpected(page.error());
     if (!page->next_token.empty() || !objects_in(page->keys).all().empty())
       return failure(needs_full_listing,
                      "the series do not fit on a page, or the server ignores the delimiter");
@@ -74,7 +74,7 @@ class EndSearch {
       if (key->mark == around_.folder.mark()) {
         paths.emplace(key->name.series, path);
       } else if (const auto empty = check_other_mark(path); !empty) {
-        return tl::unexpected(empty.error());
+        return std::unexpected(empty.error());
       }
     }
     return paths;
@@ -83,7 +83,7 @@ class EndSearch {
   // A server may still list a folder whose objects were all deleted.
   Result<void> check_other_mark(const std::string& path) const {
     const auto page = around_.store.list_page({path, "", around_.page_keys});
-    if (!page) return tl::unexpected(page.error());
+    if (!page) return std::unexpected(page.error());
     for (const ListedKey& listed : page->keys) {
       if (const auto key = parse_key(listed.key)) return around_.folder.check_mark(key->mark);
     }
@@ -109,7 +109,7 @@ class EndSearch {
     for (Index from = 0; from == 0 || low + 1 < high; from = std::max<Index>(1, low + (high - low) / 2)) {
       const std::string after = from == 0 ? "" : path + storage::numbered_name(from, "");
       const auto page = around_.store.list_page({path, after, around_.page_keys});
-      if (!page) return tl::unexpected(page.error());
+      if (!page) return std::unexpected(page.error());
       const Listing listing = objects_in(page->keys);
       if (!page->next_token.empty()) {
         low = from;
@@ -135,7 +135,7 @@ class EndSearch {
 
   Result<SeriesEnd> list_to_end(std::uint64_t series, const std::string& path) const {
     auto folders = list_folders(around_.store, path);
-    if (!folders) return tl::unexpected(folders.error());
+    if (!folders) return std::unexpected(folders.error());
     return end_in(Listing(std::move((*folders)[around_.folder.path()][around_.folder.mark()])), series,
                   state_.base);
   }
@@ -149,7 +149,7 @@ class EndSearch {
 Result<std::vector<SeriesEnd>> find_series_ends(const Surroundings& around, const LogState& state) {
   auto ends = EndSearch(around, state).run();
   if (ends || ends.error().code == unavailable || ends.error().code == other_key) return ends;
-  return around.folder.list(around.store).map([&](const Listing& listing) {
+  return around.folder.list(around.store).transform([&](const Listing& listing) {
     return ends_in(listing, state.base);
   });
 }

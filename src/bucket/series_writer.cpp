@@ -5,12 +5,12 @@ namespace {
 
 constexpr std::size_t probed_objects_max = 16;
 
-tl::unexpected<Error> unreadable_log(const std::string& why) {
+std::unexpected<Error> unreadable_log(const std::string& why) {
   return failure(unavailable,
                  "the backup cannot read the log: " + why + "; if that lasts, see the leader's log");
 }
 
-tl::unexpected<Error> error_of_session(const ErrorAnswer& error) {
+std::unexpected<Error> error_of_session(const ErrorAnswer& error) {
   const bool ends_series = error.code == ErrorCode::offset_dropped || error.code == ErrorCode::wrong_cluster;
   return ends_series ? failure(series_ended, error.message) : unreadable_log(error.message);
 }
@@ -36,7 +36,7 @@ Result<void> SeriesWriter::upload(const LogState& state) {
     if (!next) {
       run_.reset();
       run_began_ms_.reset();
-      return tl::unexpected(next.error());
+      return std::unexpected(next.error());
     }
     upload_ = *std::move(next);
   }
@@ -111,7 +111,7 @@ Result<SeriesWriter::Upload> SeriesWriter::next_object(Run& run) const {
   const ObjectId id = around_.member.new_id();
   BodyWriter body(id);
   const auto has_ended = fill(run, body);
-  if (!has_ended) return tl::unexpected(has_ended.error());
+  if (!has_ended) return std::unexpected(has_ended.error());
   // The state is read after the contents, so that the witness and the level cover them.
   const LogState state = around_.member.state();
   if (state.term == 0) return unreadable_log("this member no longer leads");
@@ -135,7 +135,7 @@ Result<bool> SeriesWriter::fill(Run& run, BodyWriter& body) const {
     } else if (const auto* part = std::get_if<Message>(&packet)) {
       const auto added = run.end.add(*part);
       if (!added)
-        return added.error().code == series_ended ? tl::unexpected(added.error())
+        return added.error().code == series_ended ? std::unexpected(added.error())
                                                   : unreadable_log(added.error().what);
       body.add(*part);
     } else {

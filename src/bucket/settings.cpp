@@ -15,11 +15,11 @@ namespace {
 
 constexpr std::string_view s3_scheme = "s3://";
 
-tl::unexpected<Error> bad_setting(std::string why) {
+std::unexpected<Error> bad_setting(std::string why) {
   return failure(std::errc::invalid_argument, std::move(why));
 }
 
-tl::unexpected<Error> bad_url(const std::string& why) {
+std::unexpected<Error> bad_url(const std::string& why) {
   return bad_setting("the bucket's URL " + why + ": write s3://BUCKET/PREFIX or https://HOST/BUCKET/PREFIX");
 }
 
@@ -44,7 +44,7 @@ class CredentialsFile {
 
  private:
   Result<void> take(std::string_view text) {
-    return parse_credentials(text, profile_).map([this](AccessKey key) { key_ = std::move(key); });
+    return parse_credentials(text, profile_).transform([this](AccessKey key) { key_ = std::move(key); });
   }
 
   const std::string path_;
@@ -55,7 +55,7 @@ class CredentialsFile {
 
 Result<void> read_access_key(const Files& files, const settings::Environment& environment, Settings& to) {
   if (files.uses_role) {
-    return read_role_source(environment, to.region).map([&to](RoleSource source) {
+    return read_role_source(environment, to.region).transform([&to](RoleSource source) {
       to.role = std::make_shared<RoleKey>(std::move(source));
     });
   }
@@ -81,7 +81,7 @@ Result<void> read_cipher(const std::string& path, Cipher& to) {
   if (path.empty() || path == "none") return {};
   return settings::with_file(path, [&to](std::string_view text) -> Result<void> {
     auto secrets = access::read_secrets(text);
-    if (!secrets) return tl::unexpected(secrets.error());
+    if (!secrets) return std::unexpected(secrets.error());
     if (secrets->size() > 1)
       return bad_setting(
           "has several secrets, but a backup has one key: to change the key, use a new file and a new "
@@ -114,7 +114,7 @@ Result<void> read_location(std::string_view url, const settings::Environment& en
   const std::size_t path_at =
       is_s3 ? s3_scheme.size() - 1 : std::min(url.find('/', url.find("//") + 2), url.size());
   const auto name = split_path(url.substr(path_at), to.prefix);
-  if (!name) return tl::unexpected(name.error());
+  if (!name) return std::unexpected(name.error());
   std::string origin(url.substr(0, path_at));
   to.url = origin + "/" + *name + "/";
   if (is_s3) origin = variable_among(environment, {"AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"});
@@ -134,7 +134,7 @@ Result<void> read_location(std::string_view url, const settings::Environment& en
 
 std::vector<settings::Flag> file_flags(Files& files) {
   const auto take_key = [&files](std::string_view named) {
-    return settings::path_from(named, "secret").map([&files](std::string path) {
+    return settings::path_from(named, "secret").transform([&files](std::string path) {
       files.key = std::move(path);
     });
   };
@@ -185,7 +185,7 @@ Result<Settings> read_settings(std::string_view url, const Files& files,
   return read_location(settings::trimmed(url), environment, read)
       .and_then([&] { return read_cipher(files.key, read.cipher); })
       .and_then([&] { return read_access_key(files, environment, read); })
-      .map([&] { return read; });
+      .transform([&] { return read; });
 }
 
 Result<void> check_key_file(const Settings& in_use) {
@@ -196,7 +196,9 @@ Result<void> check_key_file(const Settings& in_use) {
 }
 
 Result<void> check_credentials_file(const Settings& in_use) {
-  return CredentialsFile(in_use.files.credentials, in_use.files.profile).read().map([](const AccessKey&) {});
+  return CredentialsFile(in_use.files.credentials, in_use.files.profile)
+      .read()
+      .transform([](const AccessKey&) {});
 }
 
 }  // namespace bellwether::bucket

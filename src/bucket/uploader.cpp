@@ -50,8 +50,8 @@ bool Uploader::step(bool hurries) {
 Result<bool> Uploader::work(bool hurries) {
   const auto refusal =
       around_.findings.with([](const Findings& findings) { return findings.failed_check(); });
-  if (refusal && refusal->code == other_key) return tl::unexpected(*refusal);
-  if (!has_listed_) return resume().map([] { return true; });
+  if (refusal && refusal->code == other_key) return std::unexpected(*refusal);
+  if (!has_listed_) return resume().transform([] { return true; });
   begin_series_if_due(around_.member.state());
   if (writers_.empty()) {
     return failure(series_ended,
@@ -65,7 +65,7 @@ Result<bool> Uploader::work(bool hurries) {
     const LogState state = around_.member.state();
     if (state.term != term_ || !writer.is_due(state, hurries)) continue;
     const auto uploaded = writer.upload(state);
-    if (!uploaded && uploaded.error().code != series_ended) return tl::unexpected(uploaded.error());
+    if (!uploaded && uploaded.error().code != series_ended) return std::unexpected(uploaded.error());
     if (!uploaded) {
       end_series(writer.number(), uploaded.error().what);
       return true;
@@ -138,13 +138,13 @@ void Uploader::apply_findings() {
 
 Result<void> Uploader::resume() {
   const auto ends = find_series_ends(around_, around_.member.state());
-  if (!ends) return tl::unexpected(ends.error());
+  if (!ends) return std::unexpected(ends.error());
   writers_.clear();
   newest_series_ = ends->empty() ? 0 : ends->back().series;
   // An older series goes on while the newest one has not caught up with it.
   for (const SeriesEnd& end : *ends) {
     const auto tip = find_tip(end);
-    if (!tip && tip.error().code != series_ended) return tl::unexpected(tip.error());
+    if (!tip && tip.error().code != series_ended) return std::unexpected(tip.error());
     if (tip) {
       writers_.emplace_back(around_, end.series, *tip);
     } else {
@@ -174,7 +174,7 @@ Result<Uploader::Tip> Uploader::find_tip(const SeriesEnd& end) {
     note_loss(end.series, around_.folder.describe_loss(object->name, body.error().code));
     return failure(series_ended, body.error().what);
   }
-  if (!body) return tl::unexpected(body.error());
+  if (!body) return std::unexpected(body.error());
   const ObjectHeader& header = body->header;
   const bool is_ahead = header.witness > around_.member.state().decided;
   const auto sum = header.witness == 0 || is_ahead ? std::nullopt : around_.member.sum_of(header.witness);

@@ -19,7 +19,7 @@ std::errc code_for(ErrorCode code) {
                                             : std::errc::resource_unavailable_try_again;
 }
 
-tl::unexpected<Error> unfit(const std::string& address) {
+std::unexpected<Error> unfit(const std::string& address) {
   return failure(std::errc::protocol_error,
                  address + " sent something other than what comes next in its log");
 }
@@ -31,7 +31,7 @@ BackupStream::BackupStream(const BackupRequest& request, Events events)
 
 asio::awaitable<Result<void>> BackupStream::run(std::string address, std::chrono::milliseconds silence) {
   Result<MemberConnection::Pointer> member = co_await MemberConnection::open(address, silence);
-  if (!member) co_return tl::unexpected(std::move(member.error()));
+  if (!member) co_return std::unexpected(std::move(member.error()));
   (*member)->send(StatusRequest{});
   (*member)->send(request_);
   Result<Step> step = Step::more;
@@ -43,19 +43,20 @@ asio::awaitable<Result<void>> BackupStream::run(std::string address, std::chrono
     while (step && *step == Step::more) {
       const std::optional<Result<Tagged>> packet = (*member)->take_received();
       if (!packet) break;
-      if (!*packet) co_return tl::unexpected(packet->error());
+      if (!*packet) co_return std::unexpected(packet->error());
       step = on_packet(address, (*packet)->packet);
     }
   }
   (*member)->answered();
   (*member)->close();
-  if (!step) co_return tl::unexpected(std::move(step.error()));
+  if (!step) co_return std::unexpected(std::move(step.error()));
   co_return Result<void>();
 }
 
 Result<BackupStream::Step> BackupStream::on_packet(const std::string& address, const Packet& packet) {
   const auto go_on = [] { return Step::more; };
-  if (const auto* status = std::get_if<StatusAnswer>(&packet)) return events_.on_member(*status).map(go_on);
+  if (const auto* status = std::get_if<StatusAnswer>(&packet))
+    return events_.on_member(*status).transform(go_on);
   if (const auto* error = std::get_if<ErrorAnswer>(&packet))
     return failure(code_for(error->code), describe_refusal(address, *error));
   if (const auto* begun = std::get_if<BackupAnswer>(&packet)) {
@@ -79,7 +80,7 @@ Result<BackupStream::Step> BackupStream::on_message(const std::string& address, 
   const auto* entries = std::get_if<Entries>(&message);
   if (entries == nullptr || entries->entries.end > upto_ + 1 || !order_.add_entries(entries->entries))
     return unfit(address);
-  return events_.on_entries(entries->entries, upto_).map([] { return Step::more; });
+  return events_.on_entries(entries->entries, upto_).transform([] { return Step::more; });
 }
 
 Result<BackupStream::Step> BackupStream::on_chunk(const std::string& address, const SnapshotChunk& chunk) {
@@ -88,7 +89,7 @@ Result<BackupStream::Step> BackupStream::on_chunk(const std::string& address, co
   if (state_.empty()) state_.reserve(chunk.of.total);
   state_ += chunk.bytes.text();
   if (order_.is_in_snapshot()) return Step::more;
-  return events_.on_base(chunk.of, Bytes::of(std::exchange(state_, {}))).map([] { return Step::more; });
+  return events_.on_base(chunk.of, Bytes::of(std::exchange(state_, {}))).transform([] { return Step::more; });
 }
 
 }  // namespace bellwether::client

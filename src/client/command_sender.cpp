@@ -82,7 +82,7 @@ void CommandSender::give_up(Job& job, CommandFailure::Kind without_doubt) {
   const bool is_unknown = job.attempts && job.attempts->give_up() == Attempts::Next::unknown;
   if (is_unknown) unsettled_.insert(job.number);
   job.answer =
-      tl::unexpected(CommandFailure{is_unknown ? CommandFailure::Kind::unknown : without_doubt, job.why});
+      std::unexpected(CommandFailure{is_unknown ? CommandFailure::Kind::unknown : without_doubt, job.why});
   job.ended.cancel();
 }
 

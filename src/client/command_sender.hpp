@@ -45,7 +45,7 @@ struct CommandFailure {
 // A std::shared_ptr owns a CommandSender.
 class CommandSender : public std::enable_shared_from_this<CommandSender> {
  public:
-  using Answer = tl::expected<Outcome, CommandFailure>;
+  using Answer = std::expected<Outcome, CommandFailure>;
 
   // This many commands are in flight at once, and further ones wait.
   static constexpr std::size_t command_callers_max = 16;

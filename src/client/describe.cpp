@@ -41,11 +41,11 @@ std::string describe_refusal(const std::string& address, const ErrorAnswer& answ
   return address + " returned the error " + std::string(to_string(answer.code)) + ": " + describe(answer);
 }
 
-tl::unexpected<Error> refusal(const std::string& address, const ErrorAnswer& answer) {
+std::unexpected<Error> refusal(const std::string& address, const ErrorAnswer& answer) {
   return failure(std::errc::operation_not_permitted, describe_refusal(address, answer));
 }
 
-tl::unexpected<Error> no_answer(const std::string& address, std::chrono::milliseconds within) {
+std::unexpected<Error> no_answer(const std::string& address, std::chrono::milliseconds within) {
   return failure(std::errc::timed_out,
                  address + ": no answer within " + std::to_string(within.count()) + " ms");
 }

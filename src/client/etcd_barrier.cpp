@@ -23,7 +23,7 @@ bool is_barrier(const LockEntry& entry) {
 
 // Returns the names of the listed keys that could be the ids of leases.
 Result<std::set<std::string>> lease_names_in(const Result<HttpAnswer>& listing) {
-  if (!listing) return tl::unexpected(listing.error());
+  if (!listing) return std::unexpected(listing.error());
   std::set<std::string> names;
   if (listing->status == 404) return names;
   if (listing->status != 200) return refusal_of_lock(*listing);
@@ -40,7 +40,7 @@ Result<std::set<std::string>> lease_names_in(const Result<HttpAnswer>& listing) 
 
 // Returns those of the names whose leases exist. The other keys are data, such as users/42.
 Result<std::set<std::string>> with_leases(std::set<std::string> names, const Result<HttpAnswer>& listing) {
-  if (!listing) return tl::unexpected(listing.error());
+  if (!listing) return std::unexpected(listing.error());
   if (listing->status != 200) return refusal_of_lock(*listing);
   std::set<std::uint64_t> ids;
   try {
@@ -58,7 +58,7 @@ Result<std::set<std::string>> with_leases(std::set<std::string> names, const Res
 
 // A key such as shards/1 may have the name of a lease without belonging to it.
 Result<bool> begins_with_leased_key(const Result<HttpAnswer>& lines) {
-  if (!lines) return tl::unexpected(lines.error());
+  if (!lines) return std::unexpected(lines.error());
   if (lines->status == 404) return false;
   if (lines->status != 200) return refusal_of_lock(*lines);
   const auto first = nlohmann::json::parse(lines->body.substr(0, lines->body.find('\n')), nullptr, false);
@@ -92,16 +92,16 @@ asio::awaitable<Result<EtcdBarrier::Names>> EtcdBarrier::contenders() {
 // Returns true if no etcd client can win before the key that was created at that revision is gone.
 asio::awaitable<Result<bool>> EtcdBarrier::is_first(std::uint64_t created) {
   const Result<Names> names = co_await contenders();
-  if (!names) co_return tl::unexpected(names.error());
+  if (!names) co_return std::unexpected(names.error());
   holder_.clear();
   if (names->empty()) co_return true;
   // A client behind a job's permanent record waits for ever, and must not stop the job.
   const Result<LockEntry> record = co_await read("last-run");
-  if (!record) co_return tl::unexpected(record.error());
+  if (!record) co_return std::unexpected(record.error());
   if (record->created != 0) created = std::min(created, record->created);
   for (const std::string& name : *names) {
     const Result<LockEntry> contender = co_await read(name);
-    if (!contender) co_return tl::unexpected(contender.error());
+    if (!contender) co_return std::unexpected(contender.error());
     if (contender->created == 0 || contender->created > created) continue;
     const Result<HttpAnswer> lines = co_await ask("GET", path_ + name + "?lines");
     const Result<bool> is_leased = begins_with_leased_key(lines);
@@ -119,7 +119,7 @@ asio::awaitable<Result<bool>> EtcdBarrier::is_name_free() {
   // A waiting caller asks often, and the list of leases may be long.
   if (!holder_.empty()) {
     const Result<LockEntry> holder = co_await read(holder_);
-    if (!holder) co_return tl::unexpected(holder.error());
+    if (!holder) co_return std::unexpected(holder.error());
     if (holder->created != 0) co_return false;
   }
   co_return co_await is_first(first_since_ == 0 ? after_all_revisions : first_since_);
@@ -128,7 +128,7 @@ asio::awaitable<Result<bool>> EtcdBarrier::is_name_free() {
 asio::awaitable<Result<void>> EtcdBarrier::renew() {
   if (session_.empty()) co_return Result<void>();
   const Result<HttpAnswer> answer = co_await ask("PUT", "/v1/session/renew/" + session_);
-  if (!answer) co_return tl::unexpected(answer.error());
+  if (!answer) co_return std::unexpected(answer.error());
   if (answer->status != 200 && answer->status != 404) co_return refusal_of_lock(*answer);
   if (answer->status == 404) session_.clear();
   co_return Result<void>();
@@ -140,13 +140,13 @@ asio::awaitable<Result<void>> EtcdBarrier::create() {
     std::string session = R"({"Name":"barrier of a lock","Behavior":"delete","LockDelay":"0s","TTL":")" +
                           std::to_string(ttl_.count()) + "ms\"}";
     const Result<HttpAnswer> opened = co_await ask("PUT", "/v1/session/create", std::move(session));
-    if (!opened) co_return tl::unexpected(opened.error());
+    if (!opened) co_return std::unexpected(opened.error());
     if (opened->status == 200) session_ = text_in_answer(opened->body, "/ID");
     if (session_.empty()) co_return refusal_of_lock(*opened);
   }
   const Result<HttpAnswer> answer =
       co_await ask("PUT", path_ + "?acquire=" + session_ + "&flags=" + std::to_string(lock_barrier_flags));
-  if (!answer) co_return tl::unexpected(answer.error());
+  if (!answer) co_return std::unexpected(answer.error());
   if (answer->status != 200) co_return refusal_of_lock(*answer);
   co_return Result<void>();
 }
@@ -158,11 +158,11 @@ asio::awaitable<Result<LockEntry>> EtcdBarrier::place(Others others) {
     if (!entry) co_return entry;
     if (entry->created == 0) {
       const Result<void> created = co_await create();
-      if (!created) co_return tl::unexpected(created.error());
+      if (!created) co_return std::unexpected(created.error());
     } else if (others == Others::replace && is_barrier(*entry) && entry->session != session_) {
       const Result<HttpAnswer> deleted =
           co_await ask("DELETE", path_ + "?cas=" + std::to_string(entry->modified));
-      if (!deleted) co_return tl::unexpected(deleted.error());
+      if (!deleted) co_return std::unexpected(deleted.error());
     } else {
       co_return entry;
     }
@@ -174,9 +174,9 @@ asio::awaitable<Result<LockEntry>> EtcdBarrier::place(Others others) {
 asio::awaitable<Result<bool>> EtcdBarrier::raise(Others others) {
   if (folder_.size() > command::program_key_bytes_max) co_return true;
   const Result<void> renewed = co_await renew();
-  if (!renewed) co_return tl::unexpected(renewed.error());
+  if (!renewed) co_return std::unexpected(renewed.error());
   const Result<LockEntry> entry = co_await place(others);
-  if (!entry) co_return tl::unexpected(entry.error());
+  if (!entry) co_return std::unexpected(entry.error());
   if (entry->created == first_since_) co_return true;
   Result<bool> is_ahead = co_await is_first(entry->created);
   first_since_ = is_ahead.value_or(false) ? entry->created : 0;

@@ -187,7 +187,7 @@ asio::awaitable<HttpClient::Outcome> HttpClient::call(HttpCall call, HttpTerms t
       if (is_final || answer || is_refused ||
           (!failed.last && !refused_login && (is_pending || !was_pending)))
         failed.last = std::move(answer);
-      if (is_final) co_return tl::unexpected(std::move(failed));
+      if (is_final) co_return std::unexpected(std::move(failed));
     }
     if (refused_login) failed.error = *refused_login;
     const bool is_last_round = round_timeout_
@@ -201,7 +201,7 @@ asio::awaitable<HttpClient::Outcome> HttpClient::call(HttpCall call, HttpTerms t
                        terms.cancellation);
   }
   if (terms.cancellation.is_cancelled()) failed.error = cancelled_error();
-  co_return tl::unexpected(std::move(failed));
+  co_return std::unexpected(std::move(failed));
 }
 
 asio::awaitable<Result<MemberResponse>> HttpClient::attempt_at(std::string address, Attempt& attempt) {
@@ -232,7 +232,7 @@ asio::awaitable<Result<MemberResponse>> HttpClient::attempt_at(std::string addre
     }
   }
   if (!answer || verdict_on(*answer) != HttpVerdict::served) connection.note_useless();
-  if (!answer) co_return tl::unexpected(std::move(answer.error()));
+  if (!answer) co_return std::unexpected(std::move(answer.error()));
   // The name of a service may lead to another member with the next connection.
   if (verdict_on(*answer) == HttpVerdict::served) keep(std::move(attempt.line));
   static_cast<HttpAnswer&>(served) = *std::move(answer);
@@ -254,7 +254,7 @@ bool HttpClient::needs_greeting(const Attempt& attempt) const {
 asio::awaitable<Result<HttpAnswer>> HttpClient::prepare(Line& line, bool greets, milliseconds within) {
   if (line.prepared == Clock::time_point()) {
     Result<void> opened = co_await line.connection.open(within);
-    if (!opened) co_return tl::unexpected(std::move(opened.error()));
+    if (!opened) co_return std::unexpected(std::move(opened.error()));
   }
   line.prepared = Clock::now();
   // A member that defers a login closes the connection (LI7), which would leave a write in doubt for nothing.
@@ -270,7 +270,7 @@ asio::awaitable<Result<HttpAnswer>> HttpClient::prepare(Line& line, bool greets,
       all, [&](const std::string& peer) { return transport::is_same_address(peer, dialled); });
   if (!members_.cluster().empty() || (members_.is_seed(dialled) && !is_listed)) {
     Result<void> checked = co_await check_cluster(line, within);
-    if (!checked) co_return tl::unexpected(std::move(checked.error()));
+    if (!checked) co_return std::unexpected(std::move(checked.error()));
   }
   members_.learn_all(all);
   co_return answer;
@@ -280,7 +280,7 @@ asio::awaitable<Result<HttpAnswer>> HttpClient::prepare(Line& line, bool greets,
 asio::awaitable<Result<void>> HttpClient::check_cluster(Line& line, milliseconds within) {
   const HttpCall question{.target = "/v1/status"};
   const Result<HttpAnswer> answer = co_await line.connection.ask(question, within);
-  if (!answer) co_return tl::unexpected(answer.error());
+  if (!answer) co_return std::unexpected(answer.error());
   const std::vector<std::string> ids = cluster_ids_in(answer->body);
   const std::string& dialled = line.connection.address();
   if (!ids.empty() && members_.is_seed(dialled)) members_.expect_cluster(ids.front());

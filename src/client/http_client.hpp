@@ -65,7 +65,7 @@ struct HttpFailure {
   bool is_in_doubt = false;
   // The result of the attempt that has left a write in doubt, or else of the last attempt that got a
   // response or a refusal of the login, or else of the last attempt.
-  Result<MemberResponse> last = tl::unexpected(error);
+  Result<MemberResponse> last = std::unexpected(error);
 };
 
 // The status of an answer tells whether the call may be sent again.
@@ -85,7 +85,7 @@ std::string words_of_foreign_answer(const MemberResponse& answer);
 // A std::shared_ptr owns an HttpClient.
 class HttpClient : public std::enable_shared_from_this<HttpClient> {
  public:
-  using Outcome = tl::expected<MemberResponse, HttpFailure>;
+  using Outcome = std::expected<MemberResponse, HttpFailure>;
 
   // While a call waits, its member is probed this often. The member has as long to respond, and twice as
   // long after each round in which no member was quick enough.

@@ -70,7 +70,7 @@ asio::awaitable<Result<void>> HttpConnection::open(std::chrono::milliseconds wit
   expect_within(within);
   std::string target = address_;
   transport::Dial::Outcome dialled = co_await dial_.connect(std::move(target));
-  if (closed_by_) co_return tl::unexpected(*closed_by_);
+  if (closed_by_) co_return std::unexpected(*closed_by_);
   if (!dialled) {
     co_return fail(std::make_error_code(std::errc::host_unreachable),
                    address_ + " cannot be reached: " + dialled.error().message());
@@ -81,7 +81,7 @@ asio::awaitable<Result<void>> HttpConnection::open(std::chrono::milliseconds wit
   stream_.non_blocking(true, ignored);
   own_host_ = stream_.socket().local_endpoint(ignored).address().to_string();
   Result<std::string> login = co_await login_.begin(stream_);
-  if (closed_by_) co_return tl::unexpected(*closed_by_);
+  if (closed_by_) co_return std::unexpected(*closed_by_);
   if (!login) co_return fail(login.error().code, address_ + ": " + login.error().what);
   if (authentication_ == Authentication::by_login) login_line_ = *std::move(login);
   deadline_.reset();
@@ -99,7 +99,7 @@ asio::awaitable<Result<HttpAnswer>> HttpConnection::ask(const HttpCall& call,
   bool has_ended = false;
   while (!has_ended && needs_more(parser) && parser.response().body.size() <= http_answer_bytes_max) {
     const auto [error, size] = co_await stream_.async_read_some(asio::buffer(piece), transport::as_result);
-    if (error && closed_by_) co_return tl::unexpected(*closed_by_);
+    if (error && closed_by_) co_return std::unexpected(*closed_by_);
     has_ended = static_cast<bool>(error);
     is_receiving_ = true;
     if (call.on_received) call.on_received(size);
@@ -152,9 +152,9 @@ void HttpConnection::expect_within(std::chrono::milliseconds within) {
   deadline_.emplace(stream_.get_executor(), within, [this] { close_as_silent(); });
 }
 
-tl::unexpected<Error> HttpConnection::fail(std::error_code code, std::string what) {
+std::unexpected<Error> HttpConnection::fail(std::error_code code, std::string what) {
   close({code, std::move(what)});
-  return tl::unexpected(*closed_by_);
+  return std::unexpected(*closed_by_);
 }
 
 }  // namespace bellwether::client

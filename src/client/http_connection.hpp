@@ -49,7 +49,7 @@ class HttpConnection {
   std::string headers_for(const HttpCall& call);
   void expect_within(std::chrono::milliseconds within);
   // Closes the connection, and returns the first reason that there was for that.
-  tl::unexpected<Error> fail(std::error_code code, std::string what);
+  std::unexpected<Error> fail(std::error_code code, std::string what);
 
   std::string address_;
   Authentication authentication_;

@@ -87,7 +87,7 @@ asio::awaitable<Result<bool>> KeyLock::read() {
 // Takes over the key as a member has told it, and returns whether it is held.
 Result<bool> KeyLock::note(const Result<HttpAnswer>& answer) {
   Result<LockEntry> entry = lock_entry_in(answer);
-  if (!entry) return tl::unexpected(entry.error());
+  if (!entry) return std::unexpected(entry.error());
   index_ = index_of(*answer);
   entry_ = *std::move(entry);
   return !session_.empty() && entry_.session == session_;
@@ -98,7 +98,7 @@ asio::awaitable<Result<void>> KeyLock::open_session() {
   const std::string name =
       std::string(fronts_of_session_names[static_cast<std::size_t>(holder_)]) + own_name_;
   const Result<HttpAnswer> answer = co_await ask("PUT", "/v1/session/create", session_to_open(name, ttl_));
-  if (!answer) co_return tl::unexpected(answer.error());
+  if (!answer) co_return std::unexpected(answer.error());
   if (answer->status == 200) session_ = text_in_answer(answer->body, "/ID");
   if (session_.empty()) co_return refusal_of_lock(*answer);
   renewed_ = asked;
@@ -119,7 +119,7 @@ asio::awaitable<Result<bool>> KeyLock::change(bool locks) {
   std::string body = is_checked ? conditional_lock(locks, key_, entry_.modified, value, flags, session_)
                                 : from_base64(value).value_or("");
   const Result<HttpAnswer> answer = co_await ask("PUT", std::move(target), std::move(body));
-  if (!answer) co_return tl::unexpected(answer.error());
+  if (!answer) co_return std::unexpected(answer.error());
   if (answer->status != 200 && answer->status != 409) co_return refusal_of_lock(*answer);
   co_return answer->status == 200 && !answer->body.starts_with("false");
 }
@@ -146,7 +146,7 @@ asio::awaitable<Result<bool>> KeyLock::lock() {
     if (!is_free || !*is_free) co_return is_free;
     if (session_.empty()) {
       const Result<void> opened = co_await open_session();
-      if (!opened) co_return tl::unexpected(opened.error());
+      if (!opened) co_return std::unexpected(opened.error());
     }
     has_value_ = has_own_value(entry_);
     const Result<bool> taken = co_await change(true);
@@ -180,7 +180,7 @@ asio::awaitable<Result<bool>> KeyLock::renew() {
 asio::awaitable<Result<bool>> KeyLock::renew_session() {
   const auto asked = BootClock::now();
   const Result<HttpAnswer> answer = co_await ask("PUT", "/v1/session/renew/" + session_);
-  if (!answer) co_return tl::unexpected(answer.error());
+  if (!answer) co_return std::unexpected(answer.error());
   if (answer->status == 404) co_return false;
   if (answer->status != 200) co_return refusal_of_lock(*answer);
   renewed_ = asked;
@@ -219,7 +219,7 @@ asio::awaitable<Result<void>> KeyLock::remove() {
 
 asio::awaitable<Result<void>> KeyLock::end_session() {
   const Result<HttpAnswer> answer = co_await ask("PUT", "/v1/session/destroy/" + session_);
-  if (!answer) co_return tl::unexpected(answer.error());
+  if (!answer) co_return std::unexpected(answer.error());
   co_return Result<void>();
 }
 

@@ -40,7 +40,7 @@ asio::awaitable<Result<MemberConnection::Pointer>> LeaderFinder::connect(Patienc
     if (leader) co_return leader;  // which may refuse, for the same reason again
     if (is_refused_ && patience.ends_when_refused)
       co_return failure(std::errc::operation_not_permitted, why_);
-    if (auto error = impatience(patience)) co_return tl::unexpected(std::move(*error));
+    if (auto error = impatience(patience)) co_return std::unexpected(std::move(*error));
     waiting(why_);
     co_await pause(answered_ ? Pause::election : Pause::trouble);
   }

@@ -6,19 +6,19 @@
 
 namespace bellwether::client {
 
-tl::unexpected<Error> refusal_of_lock(const HttpAnswer& answer) {
+std::unexpected<Error> refusal_of_lock(const HttpAnswer& answer) {
   const bool passes = verdict_on(answer) != HttpVerdict::served;
   return failure(passes ? std::errc::resource_unavailable_try_again : std::errc::permission_denied,
                  reason_of(answer));
 }
 
-tl::unexpected<Error> foreign_response() {
+std::unexpected<Error> foreign_response() {
   return failure(std::errc::permission_denied,
                  "the response is not a key-value entry. Is the address that of a Bellwether node?");
 }
 
 Result<LockEntry> lock_entry_in(const Result<HttpAnswer>& answer) {
-  if (!answer) return tl::unexpected(answer.error());
+  if (!answer) return std::unexpected(answer.error());
   if (answer->status == 404) return LockEntry();
   if (answer->status != 200) return refusal_of_lock(*answer);
   try {

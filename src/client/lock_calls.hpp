@@ -27,8 +27,8 @@ struct LockEntry {
   std::string session;
 };
 
-tl::unexpected<Error> refusal_of_lock(const HttpAnswer& answer);
-tl::unexpected<Error> foreign_response();
+std::unexpected<Error> refusal_of_lock(const HttpAnswer& answer);
+std::unexpected<Error> foreign_response();
 // Returns the key in the response to a GET.
 Result<LockEntry> lock_entry_in(const Result<HttpAnswer>& answer);
 // Returns the text at this place of a JSON body, or an empty one.

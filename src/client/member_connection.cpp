@@ -40,7 +40,7 @@ asio::awaitable<Result<MemberConnection::Pointer>> MemberConnection::open(std::s
     connection = std::make_shared<MemberConnection>(executor, address);
     connected = co_await connection->connect(within, false);
   }
-  if (!connected) co_return tl::unexpected(std::move(connected.error()));
+  if (!connected) co_return std::unexpected(std::move(connected.error()));
   co_return connection;
 }
 
@@ -92,7 +92,7 @@ asio::awaitable<Result<void>> MemberConnection::receive() {
   if (error) {
     // The socket is still open unless this side has closed it.
     std::optional<Error> pending = socket_.is_open() ? login_.on_closed(address_) : std::nullopt;
-    if (pending) co_return tl::unexpected(*std::move(pending));
+    if (pending) co_return std::unexpected(*std::move(pending));
     co_return broken(error);
   }
   input_.grew(size);
@@ -111,7 +111,7 @@ std::optional<Result<Tagged>> MemberConnection::take_received() {
   if (error == nullptr) {
     login_.on_accepted();
   } else if (auto pending = login_.on_error(address_, *error)) {
-    return Result<Tagged>(tl::unexpected(*std::move(pending)));
+    return Result<Tagged>(std::unexpected(*std::move(pending)));
   } else if (error->code == ErrorCode::refused) {
     error->message += transport::CredentialProblems::of_process().remark();
   }
@@ -124,11 +124,11 @@ asio::awaitable<Result<Packet>> MemberConnection::ask(Packet request, std::chron
   std::optional<Result<Tagged>> answer = take_received();
   while (!answer) {
     Result<void> more = co_await receive();
-    if (!more) co_return tl::unexpected(std::move(more.error()));
+    if (!more) co_return std::unexpected(std::move(more.error()));
     answer = take_received();
   }
   answered();
-  if (!*answer) co_return tl::unexpected(std::move(answer->error()));
+  if (!*answer) co_return std::unexpected(std::move(answer->error()));
   co_return std::move((*answer)->packet);
 }
 
@@ -157,7 +157,7 @@ void MemberConnection::close() {
   socket_.close(ignored);
 }
 
-tl::unexpected<Error> MemberConnection::broken(asio::error_code error) const {
+std::unexpected<Error> MemberConnection::broken(asio::error_code error) const {
   if (timed_out_) return no_answer(address_, silence_);
   if (error == asio::error::eof) return failure(error, address_ + ": it closed the connection");
   return failure(error, address_ + ": " + error.message());
@@ -168,7 +168,7 @@ asio::awaitable<Result<Packet>> ask_once(std::string address, Packet request,
   using std::chrono::steady_clock;
   const auto until = steady_clock::now() + within;
   Result<MemberConnection::Pointer> opened = co_await MemberConnection::open(address, within);
-  if (!opened) co_return tl::unexpected(std::move(opened.error()));
+  if (!opened) co_return std::unexpected(std::move(opened.error()));
   const MemberConnection::Pointer connection = *std::move(opened);
   const auto left = std::chrono::ceil<std::chrono::milliseconds>(until - steady_clock::now());
   Result<Packet> answer =

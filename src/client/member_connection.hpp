@@ -61,7 +61,7 @@ class MemberConnection : public std::enable_shared_from_this<MemberConnection> {
  private:
   asio::awaitable<Result<void>> connect(std::chrono::milliseconds within, bool by_tls);
   asio::awaitable<void> write_loop();
-  tl::unexpected<Error> broken(asio::error_code error) const;
+  std::unexpected<Error> broken(asio::error_code error) const;
 
   asio::any_io_executor executor_;
   std::string address_;

@@ -58,7 +58,7 @@ asio::awaitable<Result<Packet>> ask_leader(LeaderFinder& finder, Packet request,
   std::string why;
   for (;;) {
     Result<MemberConnection::Pointer> leader = co_await finder.connect(patience);
-    if (!leader) co_return tl::unexpected(std::move(leader.error()));
+    if (!leader) co_return std::unexpected(std::move(leader.error()));
     Packet attempt = request;
     const milliseconds within = time_left(patience);
     Result<Packet> answer = co_await (*leader)->ask(std::move(attempt), within);

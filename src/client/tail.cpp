@@ -52,7 +52,7 @@ asio::awaitable<Result<Offset>> Tail::run(milliseconds patience) {
       const auto asked = steady_clock::now();
       has_place_ = false;
       const Result<Step> step = co_await read_from(address);
-      if (!step) co_return tl::unexpected(step.error());
+      if (!step) co_return std::unexpected(step.error());
       if (*step == Step::finished) co_return next_.value_or(0);
       const auto ended = steady_clock::now();
       const bool has_served = last_progress_ > asked || (has_place_ && ended - asked >= served_after);
@@ -98,7 +98,7 @@ asio::awaitable<Result<Tail::Step>> Tail::read_stream(MemberConnection::Pointer 
         if (is_stopped_) co_return Step::finished;
       }
       const Result<std::optional<Step>> step = on_packet(*member, (*packet)->packet);
-      if (!step) co_return tl::unexpected(step.error());
+      if (!step) co_return std::unexpected(step.error());
       if (*step) co_return **step;
     }
   }

@@ -95,7 +95,7 @@ bool is_removed_by_a_named_one(const Options& options, NodeId member) {
 
 Result<std::vector<MemberStatus>> members_known(const Options& options) {
   const Result<Packet> answer = ask_any(options, MembersRequest());
-  if (!answer) return tl::unexpected(answer.error());
+  if (!answer) return std::unexpected(answer.error());
   const auto* known = std::get_if<MembersAnswer>(&*answer);
   if (known != nullptr) return known->members;
   return failure(std::errc::protocol_error, "the member sent an unexpected response");
@@ -113,7 +113,7 @@ Result<MemberStatus> named_member(const Options& options, const std::vector<Memb
 
 int run_move_leader(const Options& options) {
   const auto known = members_known(options);
-  const auto chosen = known ? named_member(options, *known) : tl::unexpected(known.error());
+  const auto chosen = known ? named_member(options, *known) : std::unexpected(known.error());
   if (!chosen) return not_done(chosen.error().what);
   return administer(options, MoveLeaderRequest{chosen->id},
                     "member " + std::to_string(number(chosen->id)) + " leads now");
@@ -122,7 +122,7 @@ int run_move_leader(const Options& options) {
 int run_remove(const Options& options) {
   const auto known = members_known(options);
   // The cluster takes the removal of a stranger for one that is done already, but a person has mistyped the word.
-  const auto chosen = known ? named_member(options, *known) : tl::unexpected(known.error());
+  const auto chosen = known ? named_member(options, *known) : std::unexpected(known.error());
   if (!chosen) return not_done(chosen.error().what);
   if (!is_meant(options, question_before_removal(*known, *chosen))) return 1;
   const std::string success = "member " + std::to_string(number(chosen->id)) + " is removed";

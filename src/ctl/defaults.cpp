@@ -29,7 +29,7 @@ Result<std::map<std::string, std::string>> values_in(const fs::path& path) {
   std::error_code unknown;
   if (path.empty() || !fs::exists(path, unknown)) return values;
   const auto lines = settings::read_config_file(path.string());
-  if (!lines) return tl::unexpected(lines.error());
+  if (!lines) return std::unexpected(lines.error());
   for (const settings::FileLine& line : *lines) {
     const std::string name = settings::name_key(line.name);
     if (std::ranges::find(names_of_defaults, name) == names_of_defaults.end() || !line.value ||
@@ -58,7 +58,7 @@ Result<void> take_defaults() {
   const fs::path folder = folder_of_user();
   for (const fs::path& path : {folder.empty() ? folder : folder / "ctl.conf", fs::path(file_of_machine)}) {
     const auto values = values_in(path);
-    if (!values) return tl::unexpected(values.error());
+    if (!values) return std::unexpected(values.error());
     const bool has_login = is_set("token") || is_set("secret");
     for (const auto& [name, value] : *values) {
       const bool is_login = name == "token" || name == "secret";

@@ -67,7 +67,7 @@ settings::Command define_watch(Options& options) {
 // Where the tail begins: whichever of its three flags says it.
 settings::Reader into_place(std::optional<ReadFrom>& to, Result<ReadFrom> (*read)(std::string_view)) {
   return {[&to, read](std::string_view text) -> Result<void> {
-    return read(text).map([&to](const ReadFrom& place) { to = place; });
+    return read(text).transform([&to](const ReadFrom& place) { to = place; });
   }};
 }
 
@@ -367,7 +367,8 @@ settings::Flag data_directory_argument(Options& options) {
 
 settings::Command define_inspect(Options& options) {
   const auto add_offset = [&options](std::string_view text) -> Result<void> {
-    return settings::read_whole_number(text).map([&](Offset offset) { options.dump.push_back(offset); });
+    return settings::read_whole_number(text).transform(
+        [&](Offset offset) { options.dump.push_back(offset); });
   };
   return {.name = name_of(Command::inspect),
           .what = "examine a stopped node's data directory without changing it",

@@ -9,7 +9,7 @@
 
 namespace bellwether::json_input {
 
-tl::unexpected<Error> wrong(std::string what) {
+std::unexpected<Error> wrong(std::string what) {
   return failure(std::errc::invalid_argument, std::move(what));
 }
 
@@ -41,7 +41,7 @@ Result<std::optional<std::string>> bytes_in(const InputJson& object, const char*
 
 Result<std::string> required_bytes_in(const InputJson& object, const char* name, const char* base64_name) {
   auto bytes = bytes_in(object, name, base64_name);
-  if (!bytes) return tl::unexpected(std::move(bytes.error()));
+  if (!bytes) return std::unexpected(std::move(bytes.error()));
   if (!*bytes) return wrong(std::string("it lacks \"") + (name == nullptr ? base64_name : name) + "\"");
   return **std::move(bytes);
 }

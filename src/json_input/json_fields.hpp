@@ -15,7 +15,7 @@ namespace bellwether::json_input {
 
 using InputJson = nlohmann::ordered_json;
 
-tl::unexpected<Error> wrong(std::string what);
+std::unexpected<Error> wrong(std::string what);
 
 // A misspelt field would otherwise be lost silently.
 Result<void> check_fields(const InputJson& object, std::initializer_list<std::string_view> known);

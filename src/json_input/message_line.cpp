@@ -46,7 +46,7 @@ Result<InputJson> parse_line(std::string_view text, std::size_t headers_max) {
     return wrong("it has more values or white space than one message with " + std::to_string(headers_max) +
                  " headers; each message takes one line, as with jq -c");
   InputJson line = InputJson::parse(text, nullptr, false);
-  if (line.is_object()) return Result<InputJson>(tl::in_place, std::move(line));
+  if (line.is_object()) return Result<InputJson>(std::in_place, std::move(line));
   return wrong(
       R"(it is not JSON like {"key":"a","message":"5"}; each message takes one line, as with jq -c)");
 }
@@ -68,13 +68,13 @@ Result<void> MessageLine::read(const InputJson& line, std::int64_t now_ms) {
       .and_then([&] { return keep(bytes_in(line, "key", "key_base64"), message_.key); })
       .and_then([&] { return line.contains("headers") ? read_headers(line.at("headers")) : Result<void>(); })
       .and_then([&] { return timestamp_in(line, now_ms); })
-      .map([&](std::int64_t time_ms) { message_.time_ms = time_ms; })
+      .transform([&](std::int64_t time_ms) { message_.time_ms = time_ms; })
       .and_then([&] { return number_in(line, "partition", limits::log_parts_max - 1); })
-      .map([&](std::optional<std::uint32_t> partition) { partition_ = partition; });
+      .transform([&](std::optional<std::uint32_t> partition) { partition_ = partition; });
 }
 
 Result<void> MessageLine::keep(Result<std::optional<std::string>> bytes, records::OptionalBytes& view) {
-  if (!bytes) return tl::unexpected(std::move(bytes.error()));
+  if (!bytes) return std::unexpected(std::move(bytes.error()));
   if (*bytes) view = bytes_.emplace_front(**std::move(bytes));
   return {};
 }

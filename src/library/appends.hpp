@@ -43,14 +43,6 @@ class Appends : public std::enable_shared_from_this<Appends> {
   // A topic, a partition, the session of a lead, and whether the messages have a `once` key.
   template <typename Text>
   using Destination = std::tuple<Text, std::optional<std::uint32_t>, Text, bool>;
-  // Clang 14 cannot order a tuple of strings against one of views, as std::less<> would.
-  struct ByViews {
-    using is_transparent = void;
-    bool operator()(const Destination<std::string_view>& left,
-                    const Destination<std::string_view>& right) const {
-      return left < right;
-    }
-  };
 
   struct Callback {
     // The number of the message in its queue, counted from 0.
@@ -91,7 +83,7 @@ class Appends : public std::enable_shared_from_this<Appends> {
   std::mutex mutex_;
   std::condition_variable has_room_;
   std::condition_variable has_reported_;
-  std::map<Destination<std::string>, QueuePtr, ByViews> queues_;
+  std::map<Destination<std::string>, QueuePtr, std::less<>> queues_;
   // The queue of the last message, which the next message usually shares.
   QueuePtr chosen_;
   std::optional<ClientError> send_failure_;

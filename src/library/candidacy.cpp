@@ -30,7 +30,7 @@ asio::awaitable<Result<client::HttpAnswer>> Candidacy::ask(client::HttpCall call
   if (held > milliseconds(0)) terms = client::terms_of_waiting(member_, held, cancellation_);
   terms.until = std::min(terms.until, until_);
   client::HttpClient::Outcome served = co_await runtime_.http().call(std::move(call), std::move(terms));
-  if (!served) co_return tl::unexpected(std::move(served.error().error));
+  if (!served) co_return std::unexpected(std::move(served.error().error));
   member_ = served->member;
   co_return client::HttpAnswer(*std::move(served));
 }

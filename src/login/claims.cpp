@@ -15,7 +15,7 @@ namespace {
 
 constexpr std::size_t shown_claims_max = 3;
 
-tl::unexpected<Error> bad_claims(std::string why) {
+std::unexpected<Error> bad_claims(std::string why) {
   return failure(std::errc::permission_denied, std::move(why));
 }
 
@@ -141,9 +141,9 @@ std::string shown_email(const Json& claims) {
 
 Result<Login> login_of(Json claims, const Provider& provider, const access::Fingerprint& signer,
                        std::uint64_t now_ms) {
-  if (const auto fits = check_audience(claims, provider); !fits) return tl::unexpected(fits.error());
+  if (const auto fits = check_audience(claims, provider); !fits) return std::unexpected(fits.error());
   const auto ends_ms = check_times(claims, provider, now_ms);
-  if (!ends_ms) return tl::unexpected(ends_ms.error());
+  if (!ends_ms) return std::unexpected(ends_ms.error());
   const std::string email = shown_email(claims);
   const bool is_email_unverified = drop_unverified_email(claims);
   split_scopes(claims);

@@ -39,7 +39,7 @@ struct ProviderRequest {
   std::string form = {};
 };
 
-tl::unexpected<Error> call_failure(const std::string& url, const std::string& what) {
+std::unexpected<Error> call_failure(const std::string& url, const std::string& what) {
   return access::deferral(url.substr(0, url.find('?')) + " " + what);
 }
 
@@ -92,7 +92,7 @@ asio::awaitable<Result<HttpResponse>> call_provider(ProviderPtr provider, Provid
 asio::awaitable<Result<std::string>> get_document(ProviderPtr provider, ProviderRequest request) {
   CallerPtr caller;
   auto response = co_await call_provider(std::move(provider), request, &caller);
-  if (!response) co_return tl::unexpected(response.error());
+  if (!response) co_return std::unexpected(response.error());
   if (response->status != status_ok)
     co_return call_failure(request.url, by_its_route(*caller, describe_status(*response)));
   co_return std::move(response->body);
@@ -103,7 +103,7 @@ asio::awaitable<Result<Json>> discover(ProviderPtr provider) {
   const ProviderRequest request{issuer.substr(0, issuer.find_last_not_of('/') + 1) +
                                 "/.well-known/openid-configuration"};
   const auto text = co_await get_document(provider, request);
-  if (!text) co_return tl::unexpected(text.error());
+  if (!text) co_return std::unexpected(text.error());
   auto document = parse_object(*text);
   if (!document) co_return call_failure(request.url, "sends a document that " + document.error().what);
   if (text_of(*document, "issuer").find("{tenantid}") != std::string::npos)
@@ -120,7 +120,7 @@ asio::awaitable<Result<Json>> discover(ProviderPtr provider) {
 // A provider on another machine must not direct the node to a plain port of its own machine.
 Result<std::string> discovered_url(const Provider& provider, const Result<Json>& document,
                                    const std::string& field) {
-  if (!document) return tl::unexpected(document.error());
+  if (!document) return std::unexpected(document.error());
   std::string text = text_of(*document, field);
   const auto url = parse_provider_url(text);
   if (url && (url->uses_tls || provider.issuer.starts_with("http://")) && printable(text) == text)
@@ -131,8 +131,8 @@ Result<std::string> discovered_url(const Provider& provider, const Result<Json>&
 
 Result<Endpoints> endpoints_in(const Provider& provider, const Result<Json>& document) {
   const auto authorization = discovered_url(provider, document, "authorization_endpoint");
-  if (!authorization && provider.dashboard) return tl::unexpected(authorization.error());
-  return discovered_url(provider, document, "token_endpoint").map([&](const std::string& token) {
+  if (!authorization && provider.dashboard) return std::unexpected(authorization.error());
+  return discovered_url(provider, document, "token_endpoint").transform([&](const std::string& token) {
     const Json methods = document->value("token_endpoint_auth_methods_supported", Json::array());
     const auto offers = [&methods](const char* method) {
       return std::count(methods.begin(), methods.end(), method) > 0;
@@ -148,7 +148,7 @@ asio::awaitable<Result<KeySet>> fetch_keys(ProviderPtr provider, std::string sou
   ProviderRequest request{source};
   if (!provider->bearer_file.empty()) {
     const auto bearer = credential_in(provider->bearer_file);
-    if (!bearer) co_return tl::unexpected(bearer.error());
+    if (!bearer) co_return std::unexpected(bearer.error());
     request.headers = "Authorization: Bearer " + *bearer + "\r\n";
   }
   if (provider->has_key_file()) {
@@ -156,7 +156,7 @@ asio::awaitable<Result<KeySet>> fetch_keys(ProviderPtr provider, std::string sou
   } else {
     text = co_await get_document(provider, request);
   }
-  if (!text) co_return tl::unexpected(text.error());
+  if (!text) co_return std::unexpected(text.error());
   auto keys = parse_key_set(*text);
   if (!keys) co_return call_failure(source, "gives a key set that " + keys.error().what);
   co_return keys;
@@ -172,7 +172,7 @@ asio::awaitable<Fetched> fetch_from(ProviderPtr provider) {
   if (source) {
     fetched.keys = co_await fetch_keys(provider, *source);
   } else {
-    fetched.keys = tl::unexpected(source.error());
+    fetched.keys = std::unexpected(source.error());
   }
   co_return fetched;
 }
@@ -221,7 +221,7 @@ class HttpProviderClient final : public ProviderClient {
         (wanted.is_from_terminal && provider->terminal ? provider->terminal : provider->dashboard)
             .value_or(DashboardClient());
     const auto secret = client.secret_file.empty() ? std::string() : credential_in(client.secret_file);
-    if (!secret) co_return tl::unexpected(secret.error());
+    if (!secret) co_return std::unexpected(secret.error());
     const std::string url = wanted.code_challenge.empty() ? endpoints.token : endpoints.device_authorization;
     const auto known =
         is_secret_in_body_.try_emplace(client.client_id, endpoints.prefers_secret_in_body).first;
@@ -240,7 +240,7 @@ class HttpProviderClient final : public ProviderClient {
       if (!second || !refuses_client(*second)) response = std::move(second);
     }
     idle_callers_.push_back(std::move(taken));
-    if (!response) co_return tl::unexpected(response.error());
+    if (!response) co_return std::unexpected(response.error());
     auto tokens = tokens_in(*response, wanted);
     if (!tokens && access::is_deferred(tokens.error()))
       co_return call_failure(url, by_its_route(*idle_callers_.back().caller, tokens.error().what));

@@ -21,22 +21,22 @@ Error bad_jwt(std::string why) {
 
 Result<Json> object_in_part(std::string_view part, const std::string& what) {
   const auto text = from_base64url(part);
-  if (!text) return tl::unexpected(bad_jwt("the JWT's " + what + " is not in base64url"));
-  return parse_object(*text).map_error(
+  if (!text) return std::unexpected(bad_jwt("the JWT's " + what + " is not in base64url"));
+  return parse_object(*text).transform_error(
       [&what](const Error& error) { return bad_jwt("the JWT's " + what + " " + error.what); });
 }
 
 Result<JwtParts> split_jwt(std::string_view jwt) {
   if (std::ranges::count(jwt, '.') != 2)
-    return tl::unexpected(bad_jwt("the JWT does not have three parts: it is incomplete, or encrypted"));
+    return std::unexpected(bad_jwt("the JWT does not have three parts: it is incomplete, or encrypted"));
   const std::size_t first_dot = jwt.find('.');
   const std::size_t last_dot = jwt.rfind('.');
   auto header = object_in_part(jwt.substr(0, first_dot), "header");
-  if (!header) return tl::unexpected(header.error());
+  if (!header) return std::unexpected(header.error());
   auto claims = object_in_part(jwt.substr(first_dot + 1, last_dot - first_dot - 1), "payload");
-  if (!claims) return tl::unexpected(claims.error());
+  if (!claims) return std::unexpected(claims.error());
   auto signature = from_base64url(jwt.substr(last_dot + 1));
-  if (!signature) return tl::unexpected(bad_jwt("the JWT's signature is not in base64url"));
+  if (!signature) return std::unexpected(bad_jwt("the JWT's signature is not in base64url"));
   return JwtParts{*std::move(header), *std::move(claims), *std::move(signature)};
 }
 

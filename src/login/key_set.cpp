@@ -108,7 +108,7 @@ std::string KeySet::text() const { return R"({"keys":[)" + join(keys, ",", &Publ
 
 Result<KeySet> parse_key_set(std::string_view text) {
   const auto parsed = parse_object(text);
-  if (!parsed) return tl::unexpected(parsed.error());
+  if (!parsed) return std::unexpected(parsed.error());
   const Json* jwks = field_of(*parsed, "keys");
   if (jwks == nullptr || !jwks->is_array())
     return failure(std::errc::invalid_argument, R"(has no list "keys")");

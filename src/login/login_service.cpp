@@ -30,7 +30,7 @@ std::array<unsigned char, SHA256_DIGEST_LENGTH> digest_of_jwt(std::string_view j
 }
 
 // The causes of a failed fetch name internal addresses, so only the log and the list of problems have them.
-tl::unexpected<Error> provider_is_unreachable() {
+std::unexpected<Error> provider_is_unreachable() {
   return access::deferral(
       "this node cannot reach the identity provider, or its entry in --logins is wrong; bellwetherctl doctor "
       "says why");
@@ -59,7 +59,7 @@ LoginService::LoginService(asio::any_io_executor executor, std::unique_ptr<Provi
 // Parsing a large file takes milliseconds, so an unchanged one is skipped while the files that it names are readable.
 void LoginService::reread(const std::string& path) {
   const auto text = settings::read_small_file(path, logins_file_bytes_max);
-  if (!text) return use(tl::unexpected(text.error()));
+  if (!text) return use(std::unexpected(text.error()));
   const bool is_same = std::exchange(file_text_, *text) == *text && !text->empty();
   const auto lacks_file = [](const auto& source) {
     return !check_named_files(*source.second->provider().settings);
@@ -210,14 +210,14 @@ void LoginService::on_checked(std::vector<Verdict> verdicts, std::uint64_t gener
     } else if (const auto* unknown = std::get_if<UnknownKey>(&verdicts[i])) {
       await_keys(std::move(attempt), *unknown);
     } else {
-      attempt.done(tl::unexpected(std::get<Error>(std::move(verdicts[i]))));
+      attempt.done(std::unexpected(std::get<Error>(std::move(verdicts[i]))));
     }
   }
   start_job_soon();
 }
 
 void LoginService::await_keys(Attempt attempt, const UnknownKey& unknown) {
-  if (std::exchange(attempt.has_awaited_keys, true)) return attempt.done(tl::unexpected(unknown.refusal));
+  if (std::exchange(attempt.has_awaited_keys, true)) return attempt.done(std::unexpected(unknown.refusal));
   if (awaiting_keys_ >= logins_awaiting_keys_max)
     return attempt.done(
         access::deferral("too many logins are waiting for the identity provider's keys; retry"));
@@ -290,8 +290,8 @@ Result<access::Logins::SingleSignOn> LoginService::single_sign_on() const {
 void LoginService::request_tokens(const TokenRequest& request, std::function<void(Result<Tokens>)> done) {
   const auto found = request.is_from_terminal
                          ? terminal_source()
-                         : single_sign_on().map([this](const auto&) { return dashboard_source(); });
-  if (!found) return done(tl::unexpected(found.error()));
+                         : single_sign_on().transform([this](const auto&) { return dashboard_source(); });
+  if (!found) return done(std::unexpected(found.error()));
   const Clock::time_point now = Clock::now();
   std::erase_if(recent_token_requests_,
                 [now](Clock::time_point at) { return now - at >= std::chrono::seconds(1); });

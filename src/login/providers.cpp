@@ -207,7 +207,7 @@ bool Provider::extends(const Provider& former) const {
 
 Result<LoginsFile> parse_logins(std::string_view text, const std::filesystem::path& folder) {
   const auto entries = parse_object(text);
-  if (!entries) return tl::unexpected(entries.error());
+  if (!entries) return std::unexpected(entries.error());
   if (entries->size() > providers_max)
     return failure(std::errc::invalid_argument,
                    "has more than " + std::to_string(providers_max) + " providers");
@@ -227,7 +227,7 @@ Result<LoginsFile> parse_logins(std::string_view text, const std::filesystem::pa
 
 Result<LoginsFile> read_logins(const std::string& path) {
   const auto text = settings::read_small_file(path, logins_file_bytes_max);
-  if (!text) return tl::unexpected(text.error());
+  if (!text) return std::unexpected(text.error());
   return logins_in_file(path, *text);
 }
 
@@ -242,13 +242,13 @@ Result<LoginsFile> logins_in_file(const std::string& path, std::string_view text
   return file;
 }
 
-tl::expected<transport::Url, std::string> parse_provider_url(std::string_view text) {
+std::expected<transport::Url, std::string> parse_provider_url(std::string_view text) {
   auto url = transport::parse_url(text);
   if (!url || url->uses_tls || ascii::equals_ignoring_case(url->address.host, "localhost")) return url;
   // A name such as 127.example.com must not pass for an address.
   std::error_code is_name;
   if (asio::ip::make_address(url->address.host, is_name).is_loopback() && !is_name) return url;
-  return tl::unexpected<std::string>("must begin with https://, unless its host is a loopback address");
+  return std::unexpected<std::string>("must begin with https://, unless its host is a loopback address");
 }
 
 }  // namespace bellwether::login

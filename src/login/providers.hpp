@@ -86,6 +86,6 @@ Result<LoginsFile> logins_in_file(const std::string& path, std::string_view text
 Result<LoginsFile> read_logins(const std::string& path);
 
 // Accepts plain HTTP only for this machine. The error continues a sentence that begins with "the URL".
-tl::expected<transport::Url, std::string> parse_provider_url(std::string_view text);
+std::expected<transport::Url, std::string> parse_provider_url(std::string_view text);
 
 }  // namespace bellwether::login

@@ -14,7 +14,7 @@ namespace {
 constexpr JsonBounds login_json_bounds{.depth_max = 16, .values_max = 16'384};
 constexpr std::size_t shown_bytes_max = 120;
 
-tl::unexpected<Error> bad_json(std::string why) {
+std::unexpected<Error> bad_json(std::string why) {
   return failure(std::errc::invalid_argument, std::move(why));
 }
 

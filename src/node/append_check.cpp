@@ -12,10 +12,10 @@ namespace bellwether::node {
 namespace {
 
 // Kafka's consumers would stop for ever at a malformed batch, or skip messages (KA4).
-tl::expected<TopicRules::Batch, ErrorAnswer> validate_record_batch(const Bytes& batch, std::uint32_t count,
-                                                                   records::TimerCheck& timers) {
+std::expected<TopicRules::Batch, ErrorAnswer> validate_record_batch(const Bytes& batch, std::uint32_t count,
+                                                                    records::TimerCheck& timers) {
   const auto malformed = [](std::string message, std::string hint) {
-    return tl::unexpected(refusal(ErrorCode::bad_packet, std::move(message), std::move(hint)));
+    return std::unexpected(refusal(ErrorCode::bad_packet, std::move(message), std::move(hint)));
   };
   const auto header = records::check_batch(batch.span());
   if (!header) return malformed(header.error().what, "send one record batch of format 2");
@@ -30,11 +30,11 @@ tl::expected<TopicRules::Batch, ErrorAnswer> validate_record_batch(const Bytes& 
                    "fix the program that has made the batch");
 }
 
-tl::unexpected<ErrorAnswer> invalid_timer(const AppendRequest& request, std::string_view problem) {
-  return tl::unexpected(refusal(ErrorCode::bad_packet,
-                                "the topic " + request.to.log + " takes only timers: " + std::string(problem),
-                                "append to " + std::string(target_of_timers(request.to.log)) +
-                                    " instead, with --delay or --at, or at its path /timers"));
+std::unexpected<ErrorAnswer> invalid_timer(const AppendRequest& request, std::string_view problem) {
+  return std::unexpected(refusal(
+      ErrorCode::bad_packet, "the topic " + request.to.log + " takes only timers: " + std::string(problem),
+      "append to " + std::string(target_of_timers(request.to.log)) +
+          " instead, with --delay or --at, or at its path /timers"));
 }
 
 }  // namespace
@@ -58,7 +58,7 @@ AppendCheck::Checked AppendCheck::apply(AppendRequest request) const {
   if (request.is_record_batch) {
     records::TimerCheck timers{.expects_timers = has_timers_};
     const auto valid = validate_record_batch(request.messages, request.count, timers);
-    if (!valid) return tl::unexpected(valid.error());
+    if (!valid) return std::unexpected(valid.error());
     if (!timers.problem.empty()) return invalid_timer(request, timers.problem);
     batch = *valid;
     if (!request.key.empty()) request.digest = records::digest_of_batch(request.messages, request.count);

@@ -3,9 +3,9 @@
 #pragma once
 
 #include <cstdint>
+#include <expected>
 
 #include "base/cost.hpp"
-#include "base/expected.hpp"
 #include "protocol/packets.hpp"
 #include "replication/replica.hpp"
 
@@ -17,7 +17,7 @@ class AppendCheck {
     AppendRequest request;
     Violations violations = 0;
   };
-  using Checked = tl::expected<Accepted, ErrorAnswer>;
+  using Checked = std::expected<Accepted, ErrorAnswer>;
 
   AppendCheck(const replication::Replica& replica, const AppendRequest& request);
 

@@ -9,7 +9,9 @@ namespace bellwether::node {
 
 Result<void> use_temporary_data(Options& options, storage::ScratchDirectory& directory) {
   if (!options.is_dev) return {};
-  return directory.create("bellwether-dev").map([&](const auto& path) { options.data_directory = path; });
+  return directory.create("bellwether-dev").transform([&](const auto& path) {
+    options.data_directory = path;
+  });
 }
 
 asio::awaitable<void> announce_when_ready(service::Service& service, std::string address) {

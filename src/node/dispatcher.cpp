@@ -250,7 +250,7 @@ Dispatcher::Audit Dispatcher::key_audit(const Asker& asker, const command::Comma
                                       : service::KeyAudit(service_, actor_of(asker.connection), *transaction);
   return [audit = std::move(audit)](const Packet& response) {
     if (const auto* error = std::get_if<ErrorAnswer>(&response))
-      return audit.on_outcome(tl::unexpected(*error));
+      return audit.on_outcome(std::unexpected(*error));
     const auto* ran = std::get_if<Ran>(&response);
     if (const auto outcomes = ran == nullptr ? std::nullopt : read_outcomes(ran->outcomes.span(), 1))
       audit.on_outcome(outcomes->front());
@@ -325,7 +325,7 @@ void Dispatcher::take(const Asker& asker, const ChangeLogRequest& request) {
       logs.transactions().was_ever_used())
     return logs.change(request, service::own_work, respond);
   auto reserved = logs.shares()->reserve(grant_to_limit(asker), request);
-  if (!reserved) return respond(tl::unexpected(std::move(reserved.error())));
+  if (!reserved) return respond(std::unexpected(std::move(reserved.error())));
   Asker auditing;
   auditing.reservation = *std::move(reserved);
   auditing.callback = [this, respond = service::from_packet(respond)](const replication::Answer& given) {

@@ -23,7 +23,7 @@ service::Reply<Done> outcome_of_making(const ChangeTopicRequest& request, const 
   if (topic.partitions.size() == wanted.parts && topic.retain_ms == wanted.retain_ms &&
       topic.configs == wanted.configs)
     return Done{};
-  return tl::unexpected(refusal(ErrorCode::log_exists, "there is a topic " + topic.name + " already"));
+  return std::unexpected(refusal(ErrorCode::log_exists, "there is a topic " + topic.name + " already"));
 }
 
 std::optional<ErrorAnswer> refuse_batch(const service::TopicService::RecordBatch& batch) {
@@ -90,10 +90,10 @@ void MemberTopics::tell_watchers() {
 void MemberTopics::confirm(OnDone done) {
   const auto read_index = std::make_shared<ReadIndex>(io_, engine_, "try again soon");
   const auto kept = confirmations_.insert(confirmations_.end(), read_index);
-  read_index->ask([this, kept, done = std::move(done)](const tl::expected<Index, ErrorAnswer>& decided) {
+  read_index->ask([this, kept, done = std::move(done)](const std::expected<Index, ErrorAnswer>& decided) {
     // The ReadIndex is still running while it calls this function.
     asio::post(io_, lifetime_.guard([this, kept] { confirmations_.erase(kept); }));
-    done(decided.map([](Index) { return Done{}; }));
+    done(decided.transform([](Index) { return Done{}; }));
   });
 }
 
@@ -101,10 +101,10 @@ void MemberTopics::change(ChangeTopicRequest request, OnDone done) {
   // An older leader does not know that this config needs a level, and would store it.
   const auto level = engine_.replica().level_of(engine_.replica().leader_ballot().id);
   if (level && *level < replication::timers_level && enables_timers(request.config_edits))
-    return done(tl::unexpected(refusal(ErrorCode::version,
-                                       "timers need level " + std::to_string(replication::timers_level) +
-                                           ", and the leader runs an older release",
-                                       "upgrade all members")));
+    return done(std::unexpected(refusal(ErrorCode::version,
+                                        "timers need level " + std::to_string(replication::timers_level) +
+                                            ", and the leader runs an older release",
+                                        "upgrade all members")));
   const state::Topic* topic = logs().find(request.id);
   if (request.action != ChangeTopicRequest::Action::trim || topic == nullptr ||
       !request.empty_ranges.empty() || !transactions().was_ever_used() || !leadership().is_here())
@@ -115,7 +115,7 @@ void MemberTopics::change(ChangeTopicRequest request, OnDone done) {
     const state::Topic* now = engine_.replica().tail_state().logs().find(trim.id);
     const bool is_outdated = now != nullptr && (now->retain_ms != retain_ms || now->configs != configs);
     if (is_outdated || !leadership().is_here() || leadership().epoch != epoch)
-      return done(tl::unexpected(
+      return done(std::unexpected(
           refusal(ErrorCode::retry, "the topic's settings or the leader have just changed", "try again")));
     submit(trim, done);
   };
@@ -135,7 +135,7 @@ void MemberTopics::submit(const ChangeTopicRequest& request, OnDone done) {
     if (!answer) return done(answer);
     confirm([done](const auto& seen) {
       if (seen) return done(seen);
-      done(tl::unexpected(
+      done(std::unexpected(
           refusal(ErrorCode::unknown,
                   "the topic was changed, but this member has lost its leader and may not show that yet",
                   "look at the topic again in a moment")));
@@ -151,7 +151,7 @@ void MemberTopics::append(AppendRequest request, OnAppended done) {
   if (!check.has_rules() && !needs_digest)
     return relay_.append(std::move(request), service::from_packet(std::move(done)));
   auto forward = lifetime_.guard([this, done = std::move(done)](AppendCheck::Checked checked) {
-    if (!checked) return done(tl::unexpected(checked.error()));
+    if (!checked) return done(std::unexpected(checked.error()));
     relay_.append(std::move(checked->request), [done, violations = checked->violations](Packet response) {
       if (auto* appended = std::get_if<Appended>(&response)) appended->violations |= violations;
       service::from_packet(done)(response);
@@ -164,13 +164,13 @@ void MemberTopics::append(AppendRequest request, OnAppended done) {
 }
 
 void MemberTopics::append(RecordBatch batch, OnBatchAppended done) {
-  if (auto refused = refuse_batch(batch)) return done(tl::unexpected(*std::move(refused)), txn::Status::ok);
+  if (auto refused = refuse_batch(batch)) return done(std::unexpected(*std::move(refused)), txn::Status::ok);
   Asker asker;
   asker.callback = [this, done = std::move(done)](const replication::Answer& answer) {
     const auto* judged = std::get_if<replication::TransactionDone>(&answer);
     Packet packet = packet_for(answer, engine_.replica());
     if (const auto* appended = std::get_if<Appended>(&packet)) return done(*appended, txn::Status::ok);
-    done(tl::unexpected(std::get<ErrorAnswer>(std::move(packet))),
+    done(std::unexpected(std::get<ErrorAnswer>(std::move(packet))),
          judged == nullptr ? txn::Status::ok : judged->status);
   };
   const Group group{.count = batch.count,
@@ -195,10 +195,10 @@ void MemberTopics::transact(const txn::Request& request, OnTransacted done) {
     if (const auto* judged = std::get_if<replication::TransactionDone>(&answer))
       return done(service::TransactionResult{judged->status, judged->producer});
     if (const auto* refused = std::get_if<replication::Refused>(&answer))
-      return done(tl::unexpected(explain(*refused, engine_.replica())));
+      return done(std::unexpected(explain(*refused, engine_.replica())));
     const auto outcomes = read_outcomes(std::get<replication::RunDone>(answer).outcomes.span(), 1);
     if (!outcomes || outcomes->front().verdict == Outcome::Verdict::forgotten)
-      return done(tl::unexpected(unknown_fate(client::Attempts::Kind::commands)));
+      return done(std::unexpected(unknown_fate(client::Attempts::Kind::commands)));
     done(service::TransactionResult{.staging = outcomes->front()});
   };
   engine_.transact(std::move(asker), request);

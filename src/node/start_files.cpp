@@ -41,7 +41,7 @@ StartFiles::StartFiles(const Options& options) {
   const auto add = [this](const char* flag, const std::vector<std::string>& paths, auto read) {
     checks_.push_back({flag, paths, [read]() -> Result<void> {
                          const auto result = read();
-                         if (!result) return tl::unexpected(result.error());
+                         if (!result) return std::unexpected(result.error());
                          return {};
                        }});
   };

@@ -25,8 +25,8 @@ PacketError error_of(std::string id, ErrorCode code, Problem problem) {
   return error;
 }
 
-tl::unexpected<PacketError> refusal(std::string id, ErrorCode code, Problem problem) {
-  return tl::unexpected(error_of(std::move(id), code, std::move(problem)));
+std::unexpected<PacketError> refusal(std::string id, ErrorCode code, Problem problem) {
+  return std::unexpected(error_of(std::move(id), code, std::move(problem)));
 }
 
 constexpr std::size_t messages_place = std::variant_size_v<PacketVariant>;
@@ -99,7 +99,7 @@ Packet complete(JsonReader& in, const AcceptLine& line, const Bytes& body) {
 Packet complete(JsonReader&, const Appended& appended, const Bytes&) { return appended; }
 Packet complete(JsonReader&, const Accepted& accepted, const Bytes&) { return Message{accepted}; }
 
-tl::expected<Tagged, PacketError> decode_hot(const HeaderLine& header, const Bytes& body) {
+std::expected<Tagged, PacketError> decode_hot(const HeaderLine& header, const Bytes& body) {
   static const nlohmann::json no_fields = nlohmann::json::object();
   std::optional<Problem> problem;
   JsonReader in(no_fields, problem);
@@ -125,7 +125,7 @@ EncodedPacket encode(const Packet& packet, std::string_view id, std::string fron
   return out.finish();
 }
 
-tl::expected<HeaderLine, PacketError> read_header_line(std::string_view line, std::size_t body_bytes_max) {
+std::expected<HeaderLine, PacketError> read_header_line(std::string_view line, std::size_t body_bytes_max) {
   if (line.size() < limits::header_line_bytes_max) {
     auto hot = read_hot_line(line);
     if (hot && hot->body_bytes <= body_bytes_max)
@@ -134,9 +134,9 @@ tl::expected<HeaderLine, PacketError> read_header_line(std::string_view line, st
   return read_any_header_line(line, body_bytes_max);
 }
 
-tl::expected<HeaderLine, PacketError> read_any_header_line(std::string_view line,
-                                                           std::size_t body_bytes_max) {
-  if (line.size() >= limits::header_line_bytes_max) return tl::unexpected(line_too_long());
+std::expected<HeaderLine, PacketError> read_any_header_line(std::string_view line,
+                                                            std::size_t body_bytes_max) {
+  if (line.size() >= limits::header_line_bytes_max) return std::unexpected(line_too_long());
   auto fields = std::make_shared<JsonLine>();
   if (auto problem = parse_json_line(line, *fields))
     return refusal({}, ErrorCode::bad_packet, *std::move(problem));
@@ -161,7 +161,7 @@ PacketError line_too_long() {
                    "little-endian length and the message"});
 }
 
-tl::expected<Tagged, PacketError> decode(const HeaderLine& header, Bytes body) {
+std::expected<Tagged, PacketError> decode(const HeaderLine& header, Bytes body) {
   if (header.hot) return decode_hot(header, body);
   BELLWETHER_ASSERT(header.fields != nullptr);
   std::optional<Problem> problem;
@@ -183,9 +183,9 @@ tl::expected<Tagged, PacketError> decode(const HeaderLine& header, Bytes body) {
   return Tagged{header.id, std::move(packet)};
 }
 
-tl::expected<Tagged, PacketError> decode(std::string_view line, Bytes body) {
+std::expected<Tagged, PacketError> decode(std::string_view line, Bytes body) {
   const auto header = read_header_line(line, limits::peer_body_bytes_max);
-  if (!header) return tl::unexpected(header.error());
+  if (!header) return std::unexpected(header.error());
   return decode(*header, std::move(body));
 }
 

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstddef>
+#include <expected>
 #include <memory>
 #include <optional>
 #include <string>
@@ -12,7 +13,6 @@
 #include <vector>
 
 #include "base/bytes.hpp"
-#include "base/expected.hpp"
 #include "protocol/codec_hot.hpp"
 #include "protocol/packets.hpp"
 
@@ -54,13 +54,14 @@ struct PacketError {
 };
 
 // `line` without its line break. `body_bytes_max` is the limit for this connection, a client's or a member's.
-tl::expected<HeaderLine, PacketError> read_header_line(std::string_view line, std::size_t body_bytes_max);
+std::expected<HeaderLine, PacketError> read_header_line(std::string_view line, std::size_t body_bytes_max);
 // The same, always by the general parser: the measure for the other one.
-tl::expected<HeaderLine, PacketError> read_any_header_line(std::string_view line, std::size_t body_bytes_max);
+std::expected<HeaderLine, PacketError> read_any_header_line(std::string_view line,
+                                                            std::size_t body_bytes_max);
 PacketError line_too_long();  // for whoever sees it before the line's end has come
 
 // `body` is what followed the line. A FrameReader's Frame has both; the second form reads the line as well.
-tl::expected<Tagged, PacketError> decode(const HeaderLine& header, Bytes body);
-tl::expected<Tagged, PacketError> decode(std::string_view line, Bytes body);
+std::expected<Tagged, PacketError> decode(const HeaderLine& header, Bytes body);
+std::expected<Tagged, PacketError> decode(std::string_view line, Bytes body);
 
 }  // namespace bellwether

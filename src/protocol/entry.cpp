@@ -94,7 +94,7 @@ Bytes payload_behind(const Entry& entry, std::size_t head_bytes) {
   return Bytes::copy_of(joined);
 }
 
-tl::unexpected<Error> bad_entry(Index index, std::errc code, std::string_view what) {
+std::unexpected<Error> bad_entry(Index index, std::errc code, std::string_view what) {
   return failure(code, "entry " + std::to_string(index) + ": " + std::string(what));
 }
 

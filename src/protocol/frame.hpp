@@ -32,7 +32,7 @@ struct CostlyLine {
   Bytes line;
   std::size_t body_bytes_max = 0;
 
-  tl::expected<HeaderLine, PacketError> parse() const {
+  std::expected<HeaderLine, PacketError> parse() const {
     return read_header_line(line.text(), body_bytes_max);
   }
 };

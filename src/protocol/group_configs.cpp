@@ -136,17 +136,17 @@ const ConfigDefinition* find_group_definition(std::string_view name) {
   return found == all.end() ? nullptr : &*found;
 }
 
-tl::expected<std::string, std::string> group_config_edit(std::string_view name,
-                                                         std::optional<std::string_view> value) {
+std::expected<std::string, std::string> group_config_edit(std::string_view name,
+                                                          std::optional<std::string_view> value) {
   constexpr std::size_t shown_name_bytes = 64;
   const ConfigDefinition* definition = find_group_definition(name);
   if (definition == nullptr)
-    return tl::unexpected("there is no group config " + printable(name.substr(0, shown_name_bytes)) +
-                          "; docs/queue-reference.md lists the names");
+    return std::unexpected("there is no group config " + printable(name.substr(0, shown_name_bytes)) +
+                           "; docs/queue-reference.md lists the names");
   if (!value) return config_edit(name, std::nullopt);
   const std::string_view trimmed = trim_blanks(*value);
   if (const auto rule = refuse_group_value(*definition, trimmed))
-    return tl::unexpected(std::string(name) + " has to be " + *rule);
+    return std::unexpected(std::string(name) + " has to be " + *rule);
   return config_edit(name, trimmed);
 }
 

@@ -6,13 +6,13 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <expected>
 #include <optional>
 #include <span>
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include "base/expected.hpp"
 #include "protocol/config_definitions.hpp"
 
 namespace bellwether {
@@ -51,8 +51,8 @@ std::span<const ConfigDefinition> group_config_definitions();
 const ConfigDefinition* find_group_definition(std::string_view name);
 
 // Returns the line of an edit that sets the config, or resets it if there is no value. The error is a text for the user.
-tl::expected<std::string, std::string> group_config_edit(std::string_view name,
-                                                         std::optional<std::string_view> value);
+std::expected<std::string, std::string> group_config_edit(std::string_view name,
+                                                          std::optional<std::string_view> value);
 // Returns true if the edits set one of the configs that Kafka lacks.
 bool sets_job_configs(std::string_view edits);
 bool sets_window_mode(std::string_view edits);

@@ -161,7 +161,8 @@ Result<std::string_view> undo_snappy(std::string_view packed, std::size_t bytes_
   constexpr std::int64_t java_header_bytes = 16;
   plain.clear();
   if (!packed.starts_with(java_mark)) {
-    if (auto done = append_snappy_block(plain, packed, bytes_max); !done) return tl::unexpected(done.error());
+    if (auto done = append_snappy_block(plain, packed, bytes_max); !done)
+      return std::unexpected(done.error());
     return plain;
   }
   FieldReader stream(packed);
@@ -171,7 +172,7 @@ Result<std::string_view> undo_snappy(std::string_view packed, std::size_t bytes_
       continue;
     }
     const std::string_view block = stream.bytes(stream.fixed<std::int32_t>());
-    if (auto done = append_snappy_block(plain, block, bytes_max); !done) return tl::unexpected(done.error());
+    if (auto done = append_snappy_block(plain, block, bytes_max); !done) return std::unexpected(done.error());
   }
   if (!stream.is_good()) return is_not("snappy");
   return plain;
@@ -264,7 +265,7 @@ std::string compress(Compression compression, std::string_view plain) {
 Result<std::string> decompress(Compression compression, std::string_view packed, std::size_t bytes_max) {
   std::string plain;
   const auto filled = undo(compression, packed, bytes_max, plain);
-  if (!filled) return tl::unexpected(filled.error());
+  if (!filled) return std::unexpected(filled.error());
   plain.resize(filled->size());
   return plain;
 }

@@ -54,9 +54,9 @@ class SetConverter {
   Result<Bytes> convert(std::string_view set) && {
     for (FieldReader messages(set); !messages.rest().empty();) {
       auto old = read_old_message(messages);
-      if (!old) return tl::unexpected(old.error());
+      if (!old) return std::unexpected(old.error());
       const auto added = old->compression == Compression::none ? add(old->message) : add_wrapped(*old);
-      if (!added) return tl::unexpected(added.error());
+      if (!added) return std::unexpected(added.error());
     }
     if (builder_.count() == 0) return corrupt_set("the set has no message");
     return std::move(builder_).finish();
@@ -83,7 +83,7 @@ class SetConverter {
     unpacked_bytes_left_ -= plain->size();
     for (FieldReader messages(*plain); !messages.rest().empty();) {
       auto old = read_old_message(messages);
-      if (!old) return tl::unexpected(old.error());
+      if (!old) return std::unexpected(old.error());
       if (old->compression != Compression::none)
         return corrupt_set("a compressed message has another compressed one inside");
       if (auto added = add(old->message); !added) return added;

@@ -84,7 +84,7 @@ Result<std::size_t> check_messages(std::span<const std::byte> batch, const Batch
   const std::string_view stored = text_of(batch.subspan(batch_header_bytes));
   const auto check = [&](std::string_view messages) -> Result<std::size_t> {
     if (header.compression == Compression::lz4) {
-      if (auto usual = check_lz4_for_java(stored); !usual) return tl::unexpected(std::move(usual.error()));
+      if (auto usual = check_lz4_for_java(stored); !usual) return std::unexpected(std::move(usual.error()));
     }
     std::uint64_t hash = 0;
     const auto is_in_order = [&](std::uint32_t position, std::size_t, const Front& front) {
@@ -96,7 +96,7 @@ Result<std::size_t> check_messages(std::span<const std::byte> batch, const Batch
     };
     const auto walked = walk_messages(messages, header.count, is_in_order);
     if (checksum != nullptr) *checksum = std::max(static_cast<std::uint32_t>(hash), 1U);
-    return walked.map([messages] { return messages.size(); });
+    return walked.transform([messages] { return messages.size(); });
   };
   if (header.compression == Compression::none) return check(stored);
   return visit_decompressed(header.compression, stored, unpacked_bytes_max, std::cref(check));
@@ -124,14 +124,14 @@ Unpacked::Unpacked(const Bytes& batch, std::uint32_t offsets) : count_(offsets) 
 
 Result<void> Unpacked::read(const Bytes& batch) {
   const auto header = read_header(batch.span());
-  if (!header) return tl::unexpected(header.error());
+  if (!header) return std::unexpected(header.error());
   if (header->offsets != count_) return malformed("it has another number of messages than the log says");
   header_ = *header;
   count_ = header_.count;
   messages_ = batch.slice(batch_header_bytes, batch.size() - batch_header_bytes);
   if (header_.compression != Compression::none) {
     auto plain = decompress(header_.compression, messages_.text(), unpacked_bytes_max);
-    if (!plain) return tl::unexpected(plain.error());
+    if (!plain) return std::unexpected(plain.error());
     messages_ = Bytes::of(std::move(*plain));
   }
 

@@ -42,7 +42,7 @@ Result<void> Claim::keep() {
 Result<void> Claim::ask_for(std::chrono::seconds duration) {
   const auto began = std::chrono::steady_clock::now();
   return cluster_.call({"POST", target_ + "&for=" + std::to_string(duration.count()) + "s"})
-      .map([&](const std::string& /*json*/) { renewed_at_ = began; });
+      .transform([&](const std::string& /*json*/) { renewed_at_ = began; });
 }
 
 }  // namespace bellwether::redrive

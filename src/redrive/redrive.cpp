@@ -45,7 +45,7 @@ std::string group_path(std::string_view group) {
 }
 
 Result<Json> call_for_json(Cluster& cluster, const Call& call) {
-  return cluster.call(call).map([](const std::string& text) { return Json::parse(text); });
+  return cluster.call(call).transform([](const std::string& text) { return Json::parse(text); });
 }
 
 // Returns the names of the listed groups besides `own` that have offsets or assignments in the topic.
@@ -79,10 +79,10 @@ class Redrive {
     if (auto claimed = terms_.is_dry_run ? Result<void>() : claim_.take(events_.on_waiting); !claimed)
       return claimed;
     const auto topic = describe(letters_);
-    if (!topic) return tl::unexpected(topic.error());
+    if (!topic) return std::unexpected(topic.error());
     letters_id_ = topic->at("id");
     const auto progress = ask_for_progress();
-    if (!progress) return tl::unexpected(progress.error());
+    if (!progress) return std::unexpected(progress.error());
     // The ends are taken now, so a job that fails again at once is left to the next run.
     for (const Json& row : topic->at("offsets"))
       ranges_.push_back({row.at("partition"), row.at("first"), row.at("next")});
@@ -91,7 +91,7 @@ class Redrive {
         ranges_[partition].committed = row.at("offset").get<Offset>();
     }
     const auto deleted = deleted_unpassed(*topic, *progress);
-    if (!deleted) return tl::unexpected(deleted.error());
+    if (!deleted) return std::unexpected(deleted.error());
     if (auto counted = count_lost(*deleted); !counted) return counted;
     if (terms_.discards) return {};
     return check_chosen_topic().and_then([this] { return find_other_readers(); });
@@ -123,8 +123,8 @@ class Redrive {
   Result<Json> ask_for_progress() const {
     const Json none = {{"offsets", Json::array()}};
     const auto group = call_for_json(cluster_, {.target = commits_path_});
-    if (!group && group.error().code == not_found) return Result<Json>(tl::in_place, none);
-    return group.map([&](const Json& found) {
+    if (!group && group.error().code == not_found) return Result<Json>(std::in_place, none);
+    return group.transform([&](const Json& found) {
       const Json topic = topic_in(found, letters_);
       return topic.is_object() ? topic : none;
     });
@@ -138,7 +138,7 @@ class Redrive {
     while (next < range.end && wants_more()) {
       const auto page = claim_.keep().and_then(
           [&] { return cluster_.read(letters_, range.partition, next, range.end - next); });
-      if (!page) return tl::unexpected(page.error());
+      if (!page) return std::unexpected(page.error());
       if (page->runs.empty()) break;
       for_each_log_message(*page, [&](const Stamp& stamp, const TopicMessage& letter) {
         next = stamp.offset + 1;
@@ -152,7 +152,7 @@ class Redrive {
   Result<std::int64_t> distance_to(std::uint32_t partition, Offset offset) const {
     const Json body = {{"partition", partition}, {"offset", offset}, {"back", true}, {"dry_run", true}};
     return call_for_json(cluster_, {"PUT", commits_path_ + "/" + letters_, body.dump()})
-        .map([&](const Json& move) {
+        .transform([&](const Json& move) {
           const Json& row = move.at("offsets").at(0);
           const Json previous = row.value("previous", Json());
           const auto offsets =
@@ -175,7 +175,7 @@ class Redrive {
       if (!range.committed || range.first == 0) continue;
       const auto to_zero = distance_to(range.partition, 0);
       const auto to_first = to_zero ? distance_to(range.partition, range.first) : to_zero;
-      if (!to_first) return tl::unexpected(to_first.error());
+      if (!to_first) return std::unexpected(to_first.error());
       rest -= *to_first - *to_zero;
     }
     return counted + static_cast<std::uint64_t>(std::max<std::int64_t>(rest, 0));
@@ -187,7 +187,7 @@ class Redrive {
     if (deleted == 0) return {};
     // The total is read after the ends, so that it includes the letters before them.
     const auto group = call_for_json(cluster_, {.target = group_path(name_)});
-    if (!group) return tl::unexpected(group.error());
+    if (!group) return std::unexpected(group.error());
     std::uint64_t missing = group->value("jobs", Json::object()).value("dead_letters", std::uint64_t{0});
     const auto wants_more = [&missing] { return missing > 0; };
     const auto visit = [&missing](const TopicMessage& /*letter*/) { --missing; };
@@ -206,7 +206,7 @@ class Redrive {
     if (!is_log_name(topic)) return failure(std::errc::invalid_argument, std::string(log_name_rule));
     if (topic == letters_)
       return failure(std::errc::invalid_argument, topic + " is the dead-letter topic; give --to another one");
-    return partitions_of(topic).map([](const Json* /*partitions*/) {});
+    return partitions_of(topic).transform([](const Json* /*partitions*/) {});
   }
 
   // Returns the reason for doubt about each topic that may get jobs. A token that may append to a topic sees all
@@ -252,7 +252,7 @@ class Redrive {
     if (terms_.is_dry_run) return {};
     const Json body = {{"partition", partition}, {"offset", next}, {"topic_id", letters_id_}};
     return cluster_.call({"PUT", commits_path_ + "/" + letters_, body.dump()})
-        .map([](const std::string& /*json*/) {});
+        .transform([](const std::string& /*json*/) {});
   }
 
   bool is_at_limit() const { return terms_.limit && report_.jobs + report_.left_out >= *terms_.limit; }
@@ -267,7 +267,7 @@ class Redrive {
     Result<void> outcome = commit(range.partition, next);
     for (const Offset first = next; outcome && next < end;) {
       const auto page = cluster_.read(letters_, range.partition, next, end - next);
-      if (!page) return tl::unexpected(page.error());
+      if (!page) return std::unexpected(page.error());
       if (page->runs.empty()) next = end;
       for_each_log_message(*page, [&](const Stamp& stamp, const TopicMessage& letter) {
         if (!outcome) return;
@@ -288,7 +288,7 @@ class Redrive {
   Result<const Json*> partitions_of(const std::string& topic) {
     if (const auto known = partitions_.find(topic); known != partitions_.end()) return &known->second;
     if (topic != terms_.to && topic_in(group_, topic).is_null()) return &(partitions_[topic] = Json::array());
-    return describe(topic).map(
+    return describe(topic).transform(
         [&](const Json& facts) -> const Json* { return &(partitions_[topic] = facts.at("offsets")); });
   }
 
@@ -301,7 +301,7 @@ class Redrive {
     const auto partition = parse_integer<std::uint32_t>(error_header(letter, "partition"));
     const auto offset = parse_integer<Offset>(error_header(letter, "offset"));
     const auto partitions = partitions_of(topic);
-    if (!partitions) return tl::unexpected(partitions.error());
+    if (!partitions) return std::unexpected(partitions.error());
     const auto skip = [&](const char* why) {
       ++report_.left_out;
       if (events_.on_left_out)
@@ -321,7 +321,7 @@ class Redrive {
     const Json& bounds = (*partitions)->at(*partition);
     if (*offset < bounds.at("first") || *offset >= bounds.at("next")) return skip(is_deleted);
     const auto page = cluster_.read(topic, *partition, *offset, 1);
-    if (!page) return tl::unexpected(page.error());
+    if (!page) return std::unexpected(page.error());
     std::optional<Result<void>> outcome;
     for_each_log_message(*page, [&](const Stamp& found, const TopicMessage& original) {
       // A message that is younger than the letter belongs to a later topic of the same name.
@@ -343,9 +343,8 @@ class Redrive {
     for (const auto& [name, value] : job.headers) {
       if (!name.starts_with(letter_header_prefix)) message.headers.push_back({name, value});
     }
-    return (terms_.is_dry_run ? Result<void>() : cluster_.append(target, partition, message)).map([this] {
-      ++report_.jobs;
-    });
+    return (terms_.is_dry_run ? Result<void>() : cluster_.append(target, partition, message))
+        .transform([this] { ++report_.jobs; });
   }
 
   Cluster& cluster_;
@@ -368,9 +367,9 @@ Result<std::string> dead_letter_topic_of(Cluster& cluster, const Json& group, co
                    printable(name) + " is a consumer group, which has no dead letters");
   // A token that may not read all topics of the group sees no configs, and only a change without edits tells it so.
   const auto configured = group.contains("configs")
-                              ? Result<Json>(tl::in_place, group)
+                              ? Result<Json>(std::in_place, group)
                               : call_for_json(cluster, {"PUT", group_path(name), R"({"configs":{}})"});
-  if (!configured) return tl::unexpected(configured.error());
+  if (!configured) return std::unexpected(configured.error());
   std::string topic =
       configured->value("configs", Json::object()).value(std::string(dead_letter_topic_config), "");
   if (topic.empty())

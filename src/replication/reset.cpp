@@ -11,7 +11,7 @@
 namespace bellwether::replication {
 namespace {
 
-tl::unexpected<Error> refused(const std::string& why) {
+std::unexpected<Error> refused(const std::string& why) {
   return failure(std::errc::operation_not_permitted, why);
 }
 

@@ -55,7 +55,7 @@ Result<SnapshotAssembly::Whole> SnapshotAssembly::decode() {
   };
   auto state = state::decode_pieces(take_part, held_, limits_);
   parts_->all.clear();
-  if (!state) return tl::unexpected(std::move(state.error()));
+  if (!state) return std::unexpected(std::move(state.error()));
   if (state->applied() != name_.index) {
     return failure(std::errc::bad_message, "it is the state after entry " + std::to_string(state->applied()));
   }

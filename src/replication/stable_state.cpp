@@ -9,12 +9,12 @@
 namespace bellwether::replication {
 namespace {
 
-tl::unexpected<Error> does_not_follow(const std::string& what) {
+std::unexpected<Error> does_not_follow(const std::string& what) {
   return failure(std::errc::illegal_byte_sequence, "the log contradicts itself: " + what);
 }
 
 // A release that did not compare decided entries could write such a log, from members whose logs differed.
-tl::unexpected<Error> of_another_history(Index index) {
+std::unexpected<Error> of_another_history(Index index) {
   return does_not_follow("entry " + std::to_string(index) + " cannot follow the entries before it");
 }
 
@@ -151,7 +151,7 @@ Result<void> StableState::replay_one(const InstallRecord& record) {
 
 Result<void> StableState::begin_with(const Snapshot& base) {
   auto state = decoded_state_of(base, decided_state_.producers().limits());
-  if (!state) return tl::unexpected(state.error());
+  if (!state) return std::unexpected(state.error());
   if (state->applied() != base.index) {
     return does_not_follow("the snapshot of entry " + std::to_string(base.index) + " is one of entry " +
                            std::to_string(state->applied()));

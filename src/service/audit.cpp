@@ -70,7 +70,7 @@ std::string audit_of(const ChangeTopicRequest& change, const Reply<Done>& respon
   return response ? describe_change(change) : if_possibly_done(describe_change(change), response.error());
 }
 
-std::string audit_of(std::string what, const tl::expected<Outcome, ErrorAnswer>& outcome) {
+std::string audit_of(std::string what, const std::expected<Outcome, ErrorAnswer>& outcome) {
   if (!outcome) return if_possibly_done(what, outcome.error());
   return outcome->verdict == Outcome::Verdict::done ? std::move(what) : std::string();
 }

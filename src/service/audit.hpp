@@ -2,11 +2,11 @@
 // member that the client talks to writes them, because only that member knows the client's address.
 #pragma once
 
+#include <expected>
 #include <string>
 #include <string_view>
 
 #include "access/grant.hpp"
-#include "base/expected.hpp"
 #include "protocol/outcome.hpp"
 #include "protocol/packets.hpp"
 #include "service/reply.hpp"
@@ -21,7 +21,7 @@ std::string audit_line(const access::Grant* grant, std::string_view address, std
 
 // These functions describe what the client has done or may have done. They return an empty string if there is nothing to log.
 std::string audit_of(const ChangeTopicRequest& change, const Reply<Done>& response);
-std::string audit_of(std::string what, const tl::expected<Outcome, ErrorAnswer>& outcome);
+std::string audit_of(std::string what, const std::expected<Outcome, ErrorAnswer>& outcome);
 
 // `before` is null for a new group.
 bool rewinds(const command::CommitOffsets& commit, const state::ConsumerGroup* before);

@@ -23,7 +23,7 @@ inline void await_no_http_workers(Service& node, std::string_view group, OnReply
   const auto call = std::make_shared<Subscription>();
   *call = node.call_jobs(std::move(request), own_work,
                          [call, done = std::move(done)](const Reply<JobsAnswer>& reply) {
-                           done(reply.map([](const JobsAnswer&) { return Done{}; }));
+                           done(reply.transform([](const JobsAnswer&) { return Done{}; }));
                          });
 }
 

@@ -108,9 +108,9 @@ Reply<Reservation> KeyShares::reserve(const access::Grant* grant, const command:
     for (const auto& [prefix, more] : growth.by_prefix) {
       ShareUse use = use_of(prefix);
       use.used += growth.bytes - more;
-      if (!use.allows(more)) return tl::unexpected(refuse(prefix, use, more));
+      if (!use.allows(more)) return std::unexpected(refuse(prefix, use, more));
       if (!use.allows_at_all_members(more, cluster_.members()))
-        return tl::unexpected(too_much_in_flight(std::string(prefix)));
+        return std::unexpected(too_much_in_flight(std::string(prefix)));
     }
   }
   Reservation claims;

@@ -1,15 +1,15 @@
 // service/reply.hpp: the result of a request to the cluster, and its conversion from and to a packet.
 #pragma once
 
+#include <expected>
 #include <functional>
 
-#include "base/expected.hpp"
 #include "protocol/error_answer.hpp"
 
 namespace bellwether::service {
 
 template <typename Value>
-using Reply = tl::expected<Value, ErrorAnswer>;
+using Reply = std::expected<Value, ErrorAnswer>;
 template <typename Value>
 using OnReply = std::function<void(const Reply<Value>&)>;
 
@@ -19,9 +19,9 @@ auto from_packet(OnReply<Value> done) {
   return [done = std::move(done)](const Packet& packet) {
     if (const auto* value = std::get_if<Value>(&packet)) return done(*value);
     const auto* error = std::get_if<ErrorAnswer>(&packet);
-    done(tl::unexpected(error != nullptr
-                            ? *error
-                            : refusal(ErrorCode::unknown, "the leader's response does not fit the request")));
+    done(std::unexpected(
+        error != nullptr ? *error
+                         : refusal(ErrorCode::unknown, "the leader's response does not fit the request")));
   };
 }
 

@@ -50,12 +50,12 @@ std::optional<ErrorAnswer> Service::refuse_jobs(const JobsRequest& request, cons
 }
 
 Subscription Service::call_jobs(JobsRequest request, const GrantPtr& grant, OnReply<JobsAnswer> done) {
-  if (auto denial = refuse_jobs(request, grant)) return done(tl::unexpected(*std::move(denial))), nullptr;
+  if (auto denial = refuse_jobs(request, grant)) return done(std::unexpected(*std::move(denial))), nullptr;
   return call_jobs(std::move(request), std::move(done));
 }
 
 Subscription Service::call_jobs(JobsRequest /*request*/, OnReply<JobsAnswer> done) {
-  done(tl::unexpected(not_joined_yet()));
+  done(std::unexpected(not_joined_yet()));
   return nullptr;
 }
 

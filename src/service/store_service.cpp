@@ -9,7 +9,7 @@
 namespace bellwether::service {
 
 void StoreService::read_for(const GrantPtr& grant, const Need& need, Freshness freshness, OnStore done) {
-  if (auto refusal = refuse(grant, need)) return done(tl::unexpected(*std::move(refusal)));
+  if (auto refusal = refuse(grant, need)) return done(std::unexpected(*std::move(refusal)));
   read(freshness, std::move(done));
 }
 
@@ -43,11 +43,11 @@ void StoreService::remove_group(std::string name, const GrantPtr& grant, OnOutco
                                 const TraceParent& trace) {
   read(Freshness::latest,
        [this, name = std::move(name), grant, trace, done = std::move(done)](const auto& store) {
-         if (!store) return done(tl::unexpected(store.error()));
+         if (!store) return done(std::unexpected(store.error()));
          const auto refusal =
              refuse_partitions(grant, access::Right::view, partitions_read_by(store->readers().find(name)),
                                std::bind_front(&StoreService::topic_of, this));
-         refusal ? done(tl::unexpected(*refusal)) : run(command::DeleteGroup{name}, done, trace);
+         refusal ? done(std::unexpected(*refusal)) : run(command::DeleteGroup{name}, done, trace);
        });
 }
 
@@ -55,13 +55,13 @@ void StoreService::configure_group(const command::ConfigureGroup& change, const 
                                    OnOutcome done, const TraceParent& trace) {
   read(Freshness::latest, [this, name = std::string(change.group), edits = std::string(change.edits), grant,
                            trace, done = std::move(done)](const auto& store) {
-    if (!store) return done(tl::unexpected(store.error()));
+    if (!store) return done(std::unexpected(store.error()));
     auto refusal =
         refuse_partitions(grant, access::Right::view, partitions_read_by(store->readers().find(name)),
                           std::bind_front(&StoreService::topic_of, this));
     const std::string_view configs = store->readers().configs_of(name);
     if (!refusal) refusal = refuse_group_configs(grant, configs, edits);
-    if (refusal) return done(tl::unexpected(*refusal));
+    if (refusal) return done(std::unexpected(*refusal));
     const std::string checked = with_checked_configs(*grant, configs, edits);
     run(command::ConfigureGroup{name, checked}, done, trace);
   });
@@ -71,7 +71,7 @@ void StoreService::run(const command::Command& command, const GrantPtr& grant, O
                        const Requester& requester) {
   ++commands_received_;
   if (!grant) return run(command, std::move(done), requester.trace);
-  if (auto refusal = refuse_command(grant, command)) return done(tl::unexpected(*std::move(refusal)));
+  if (auto refusal = refuse_command(grant, command)) return done(std::unexpected(*std::move(refusal)));
   if (const auto* open = std::get_if<command::Open>(&command)) {
     command::Open owned{open->session, grant->bearer()};
     owned.session.owner = grant->name();
@@ -83,9 +83,9 @@ void StoreService::run(const command::Command& command, const GrantPtr& grant, O
     return configure_group(*change, grant, std::move(done), requester.trace);
   if (auto refusal = refuse_partitions(grant, access::Right::view, partitions_named_by(command),
                                        std::bind_front(&StoreService::topic_of, this)))
-    return done(tl::unexpected(*std::move(refusal)));
+    return done(std::unexpected(*std::move(refusal)));
   auto reserved = shares() == nullptr ? nullptr : shares()->reserve(grant.get(), command);
-  if (!reserved) return done(tl::unexpected(std::move(reserved.error())));
+  if (!reserved) return done(std::unexpected(std::move(reserved.error())));
   done = holding(*std::move(reserved), std::move(done));
   const std::vector<SessionId> used = sessions_used(*grant, command);
   if (used.empty()) return run(command, std::move(done), requester.trace);
@@ -95,7 +95,7 @@ void StoreService::run(const command::Command& command, const GrantPtr& grant, O
   auto go_on = [this, bytes, trace = requester.trace,
                 done = std::move(done)](const std::optional<ErrorAnswer>& refusal) {
     const auto kept = refusal ? std::nullopt : command::read(std::as_bytes(std::span(*bytes)), 1);
-    kept ? run(kept->front(), done, trace) : done(tl::unexpected(refusal.value_or(ErrorAnswer())));
+    kept ? run(kept->front(), done, trace) : done(std::unexpected(refusal.value_or(ErrorAnswer())));
   };
   // Clients choose the ids of leases, so the id of an expired lease may belong to another name by now.
   const Freshness freshness = std::ranges::any_of(used, is_lease) ? Freshness::latest : Freshness::present;
@@ -106,15 +106,15 @@ void StoreService::run(const command::Command& command, const GrantPtr& grant, O
 void StoreService::renew(const SessionId& session, const GrantPtr& grant, OnRenewed done,
                          const Requester& requester) {
   if (!grant) return renew(session, std::move(done));
-  if (auto refusal = refuse(grant, Deed::see_sessions)) return done(tl::unexpected(*std::move(refusal)));
+  if (auto refusal = refuse(grant, Deed::see_sessions)) return done(std::unexpected(*std::move(refusal)));
   check_ownership(Freshness::present, grant, {session}, requester,
                   [this, session, done = std::move(done)](const std::optional<ErrorAnswer>& refusal) {
-                    refusal ? done(tl::unexpected(*refusal)) : renew(session, done);
+                    refusal ? done(std::unexpected(*refusal)) : renew(session, done);
                   });
 }
 
 void StoreService::ask_time_left(const SessionId& session, const GrantPtr& grant, OnTimeLeft done) {
-  if (auto refusal = refuse(grant, Deed::see_sessions)) return done(tl::unexpected(*std::move(refusal)));
+  if (auto refusal = refuse(grant, Deed::see_sessions)) return done(std::unexpected(*std::move(refusal)));
   ask_time_left(session, std::move(done));
 }
 

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cstdint>
+#include <expected>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -13,7 +14,6 @@
 #include <utility>
 #include <vector>
 
-#include "base/expected.hpp"
 #include "base/lifetime.hpp"
 #include "base/step_name.hpp"
 #include "protocol/command.hpp"
@@ -31,11 +31,11 @@ class KeyShares;
 
 class StoreService {
  public:
-  using OnOutcome = std::function<void(tl::expected<Outcome, ErrorAnswer>)>;
-  using OnStore = std::function<void(const tl::expected<state::Store, ErrorAnswer>&)>;
+  using OnOutcome = std::function<void(std::expected<Outcome, ErrorAnswer>)>;
+  using OnStore = std::function<void(const std::expected<state::Store, ErrorAnswer>&)>;
 
-  using OnRenewed = std::function<void(const tl::expected<bool, ErrorAnswer>&)>;
-  using OnTimeLeft = std::function<void(const tl::expected<std::optional<std::uint64_t>, ErrorAnswer>&)>;
+  using OnRenewed = std::function<void(const std::expected<bool, ErrorAnswer>&)>;
+  using OnTimeLeft = std::function<void(const std::expected<std::optional<std::uint64_t>, ErrorAnswer>&)>;
 
   enum class Freshness {
     // The read sees every write that was acknowledged before it began.
@@ -57,7 +57,7 @@ class StoreService {
   // `need` of what the client will see.
   //   size(store)  returns the Cost of `look`, in logarithmic time, on the I/O thread.
   //   look(store)  returns the result, on any thread. A copy of the store never changes, and may be kept.
-  //   done(result) gets a tl::expected of the result or an ErrorAnswer, on the I/O thread.
+  //   done(result) gets a std::expected of the result or an ErrorAnswer, on the I/O thread.
   template <typename Size, typename Look, typename Done>
   void ask(Freshness freshness, const GrantPtr& grant, const Need& need, Size size, Look look, Done done,
            Requester requester = {});
@@ -126,15 +126,15 @@ template <typename Size, typename Look, typename Done>
 void StoreService::ask(Freshness freshness, const GrantPtr& grant, const Need& need, Size size, Look look,
                        Done done, Requester requester) {
   using Seen = std::invoke_result_t<Look&, const state::Store&>;
-  using Told = tl::expected<Seen, ErrorAnswer>;
+  using Told = std::expected<Seen, ErrorAnswer>;
   auto use = [this, size = std::move(size), look = std::move(look), done = std::move(done),
               requester = std::move(requester), name = StepName::current()](const auto& store) mutable {
     name.begin();
-    if (!store) return done(Told(tl::unexpect, store.error()));
-    if (workers().takes_at_once(size(*store))) return done(Told(tl::in_place, look(*store)));
+    if (!store) return done(Told(std::unexpect, store.error()));
+    if (workers().takes_at_once(size(*store))) return done(Told(std::in_place, look(*store)));
     workers().put_aside(
         [look = std::move(look), copy = *store]() mutable { return look(std::as_const(copy)); },
-        [done = std::move(done)](Seen seen) mutable { done(Told(tl::in_place, std::move(seen))); },
+        [done = std::move(done)](Seen seen) mutable { done(Told(std::in_place, std::move(seen))); },
         std::move(requester));
   };
   read_for(grant, need, freshness, std::move(use));

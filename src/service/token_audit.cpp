@@ -109,7 +109,7 @@ KeyAudit::KeyAudit(Service& service, Actor actor, const command::Transaction& tr
   otherwise_ = WriteList(service, transaction.otherwise).take();
 }
 
-void KeyAudit::on_outcome(const tl::expected<Outcome, ErrorAnswer>& outcome) const {
+void KeyAudit::on_outcome(const std::expected<Outcome, ErrorAnswer>& outcome) const {
   if (outcome && outcome->verdict == Outcome::Verdict::done)
     return audit_change(trail_, actor_, outcome->holds ? if_holds_ : otherwise_);
   const bool is_unknown =

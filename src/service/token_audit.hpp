@@ -40,7 +40,7 @@ class KeyAudit {
   KeyAudit() = default;
   KeyAudit(Service& service, Actor actor, const command::Transaction& transaction);
 
-  void on_outcome(const tl::expected<Outcome, ErrorAnswer>& outcome) const;
+  void on_outcome(const std::expected<Outcome, ErrorAnswer>& outcome) const;
 
  private:
   AuditTrail* trail_ = nullptr;

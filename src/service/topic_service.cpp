@@ -54,25 +54,25 @@ void TopicService::prepare_share_groups(OnDone done) {
 void TopicService::prepare_jobs(OnDone done) { change({.level = state::jobs_level}, std::move(done)); }
 
 void TopicService::change(ChangeTopicRequest request, const GrantPtr& grant, OnDone done) {
-  if (auto refusal = refuse_change(grant, request)) return done(tl::unexpected(*std::move(refusal)));
+  if (auto refusal = refuse_change(grant, request)) return done(std::unexpected(*std::move(refusal)));
   if (request.action != ChangeTopicRequest::Action::prepare && !is_log_name(request.log))
-    return done(tl::unexpected(
+    return done(std::unexpected(
         refusal(ErrorCode::bad_packet, "that is not a valid topic name", std::string(log_name_rule))));
   auto reserved = shares() == nullptr ? nullptr : shares()->reserve(grant.get(), request);
-  if (!reserved) return done(tl::unexpected(std::move(reserved.error())));
+  if (!reserved) return done(std::unexpected(std::move(reserved.error())));
   change(std::move(request), holding(*std::move(reserved), std::move(done)));
 }
 
 void TopicService::append(AppendRequest request, const GrantPtr& grant, OnAppended done) {
-  if (auto refusal = refuse_append(grant, request)) return done(tl::unexpected(*std::move(refusal)));
+  if (auto refusal = refuse_append(grant, request)) return done(std::unexpected(*std::move(refusal)));
   if (grant) request.client = grant->name();
   auto reserved = shares() == nullptr ? nullptr : shares()->reserve(grant.get(), request.to);
-  if (!reserved) return done(tl::unexpected(std::move(reserved.error())));
+  if (!reserved) return done(std::unexpected(std::move(reserved.error())));
   append(std::move(request), holding(*std::move(reserved), std::move(done)));
 }
 
 void TopicService::new_producer(const GrantPtr& grant, OnRegistered done) {
-  if (auto refusal = refuse(grant, access::Right::append)) return done(tl::unexpected(*std::move(refusal)));
+  if (auto refusal = refuse(grant, access::Right::append)) return done(std::unexpected(*std::move(refusal)));
   register_producer(grant ? ClientName(grant->name()) : std::nullopt, std::move(done));
 }
 
@@ -80,7 +80,7 @@ void TopicService::append(RecordBatch batch, const GrantPtr& grant, OnBatchAppen
   auto refusal = refuse(grant, OfTopic{access::Right::append, batch.topic});
   if (!refusal && batch.number.is_transactional)
     refusal = refuse_transactional_id(grant, batch.transactional_id);
-  if (refusal) return done(tl::unexpected(*std::move(refusal)), txn::Status::ok);
+  if (refusal) return done(std::unexpected(*std::move(refusal)), txn::Status::ok);
   if (grant && batch.number.producer != 0 && !batch.number.is_transactional)
     batch.number.producer = producer_of_name(batch.number.producer, grant->name());
   if (grant && batch.number.is_transactional) batch.bearer = grant->bearer();
@@ -91,7 +91,7 @@ void TopicService::append(RecordBatch batch, const GrantPtr& grant, OnBatchAppen
 void TopicService::transact(txn::Request request, const GrantPtr& grant, OnTransacted done) {
   BELLWETHER_ASSERT(request.action != txn::Request::Action::stage);
   if (auto refusal = refuse_transactional_id(grant, request.id))
-    return done(tl::unexpected(*std::move(refusal)));
+    return done(std::unexpected(*std::move(refusal)));
   if (grant) request.bearer = grant->bearer();
   transact(request, std::move(done));
 }
@@ -101,7 +101,7 @@ void TopicService::stage(txn::Request request, const command::CommitOffsets& off
   auto refusal = refuse_transactional_id(grant, request.id);
   if (!refusal) refusal = refuse(grant, OfGroup{offsets.reader});
   if (!refusal) refusal = refuse_read(grant, offsets.places);
-  if (refusal) return done(tl::unexpected(*std::move(refusal)));
+  if (refusal) return done(std::unexpected(*std::move(refusal)));
   command::write(request.offsets, offsets);
   if (grant) request.bearer = grant->bearer();
   transact(request, std::move(done));
@@ -109,7 +109,7 @@ void TopicService::stage(txn::Request request, const command::CommitOffsets& off
 
 void TopicService::abort_transaction(const state::OpenTransaction& open, const GrantPtr& grant, OnDone done) {
   if (auto refusal = refuse_transactional_id(grant, open.id))
-    return done(tl::unexpected(*std::move(refusal)));
+    return done(std::unexpected(*std::move(refusal)));
   abort_transaction({open.producer.id, open.opened_at}, std::move(done));
 }
 
@@ -160,12 +160,12 @@ std::optional<PartitionBounds> TopicService::span(PartitionId partition, const G
 
 void TopicService::read(std::vector<ReadPosition> partitions, const ReadLimits& limits, const GrantPtr& grant,
                         OnRead done) {
-  if (auto refusal = refuse_read(grant, partitions)) return done(tl::unexpected(*std::move(refusal)));
+  if (auto refusal = refuse_read(grant, partitions)) return done(std::unexpected(*std::move(refusal)));
   read(std::move(partitions), limits, std::move(done));
 }
 
 void TopicService::find_times(std::vector<TimeLookup> partitions, const GrantPtr& grant, OnTimes done) {
-  if (auto refusal = refuse_read(grant, partitions)) return done(tl::unexpected(*std::move(refusal)));
+  if (auto refusal = refuse_read(grant, partitions)) return done(std::unexpected(*std::move(refusal)));
   find_times(std::move(partitions), std::move(done));
 }
 

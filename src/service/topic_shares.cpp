@@ -68,12 +68,12 @@ Reply<Reservation> TopicShares::reserve(const access::Grant& grant, std::string_
   if (more_partitions > 0 && !is_far_from_limits(more_partitions)) {
     const Uses uses = uses_of(prefix);
     if (!uses.topics.allows(more_topics))
-      return tl::unexpected(refuse(UsedUpShare::Of::topics, prefix, uses.topics, more_topics));
+      return std::unexpected(refuse(UsedUpShare::Of::topics, prefix, uses.topics, more_topics));
     if (!uses.partitions.allows(more_partitions))
-      return tl::unexpected(refuse(UsedUpShare::Of::partitions, prefix, uses.partitions, more_partitions));
+      return std::unexpected(refuse(UsedUpShare::Of::partitions, prefix, uses.partitions, more_partitions));
     if (!uses.topics.allows_at_all_members(more_topics, cluster_.members()) ||
         !uses.partitions.allows_at_all_members(more_partitions, cluster_.members()))
-      return tl::unexpected(too_much_in_flight(std::string(prefix)));
+      return std::unexpected(too_much_in_flight(std::string(prefix)));
   }
   const auto entry = in_flight_->wanted.try_emplace(std::string(name)).first;
   entry->second.insert(partitions);

@@ -13,7 +13,7 @@ namespace {
 
 constexpr const char* address_form = "write HOST:PORT, for example 127.0.0.1:8001";
 
-tl::unexpected<Error> no_address(std::string_view text, const std::string& why) {
+std::unexpected<Error> no_address(std::string_view text, const std::string& why) {
   return failure(std::errc::invalid_argument, (text.empty() ? "(nothing)" : in_quotes(text)) + why);
 }
 
@@ -82,12 +82,12 @@ std::string problem_of(std::string_view host) {
 
 Result<Address> read_bare(std::string_view text, const Address& missing) {
   const auto place = without_url(text);
-  if (!place) return tl::unexpected(place.error());
+  if (!place) return std::unexpected(place.error());
   if (place->empty()) return no_address(text, std::string(" is not an address; ") + address_form);
   const auto form = completed(*place, missing);
-  if (!form) return tl::unexpected(form.error());
+  if (!form) return std::unexpected(form.error());
   auto address = transport::parse_address(*form);
-  if (!address) return tl::unexpected(address.error());
+  if (!address) return std::unexpected(address.error());
   if (const std::string problem = problem_of(address->host); !problem.empty())
     return no_address(text, problem);
   return address;
@@ -105,7 +105,7 @@ Result<std::vector<Address>> read_members(std::string_view text) {
   std::vector<Address> members;
   for (const std::string_view one : parts_of_list(text)) {
     auto member = read_bare(one, {"127.0.0.1", usual_port});
-    if (!member) return tl::unexpected(member.error());
+    if (!member) return std::unexpected(member.error());
     if (is_wildcard(member->host))
       member->host = member->host.find(':') == std::string::npos ? "127.0.0.1" : "::1";
     members.push_back(*std::move(member));

@@ -57,7 +57,7 @@ const DurationUnit* find_duration_unit(std::string_view name) {
 Result<long double> nanoseconds_of(const Piece& piece, std::string_view text) {
   const auto number = read_number(piece.number);
   if (piece.number.empty()) return bad_value(text, std::string(" is not a duration; ") + duration_forms);
-  if (!number) return tl::unexpected(number.error());
+  if (!number) return std::unexpected(number.error());
   if (piece.unit.empty()) return bad_value(text, std::string(" has no unit; ") + duration_forms);
   if (piece.unit == "M") return bad_value(text, " may be minutes or months: write 5min or 150d");
   const auto* unit = find_duration_unit(piece.unit);
@@ -82,7 +82,7 @@ Result<nanoseconds> read_duration(std::string_view text, std::optional<nanosecon
   long double sum = 0;
   do {
     const auto length = nanoseconds_of(cut_piece(rest), text);
-    if (!length) return tl::unexpected(length.error());
+    if (!length) return std::unexpected(length.error());
     sum += *length;
   } while (!rest.empty());
   return rounded(sum);
@@ -97,7 +97,7 @@ Result<std::uint64_t> read_size(std::string_view text) {
   const Piece piece = cut_piece(rest);
   if (piece.number.empty() || !rest.empty()) return no_size();
   const auto number = read_number(piece.number);
-  if (!number) return tl::unexpected(number.error());
+  if (!number) return std::unexpected(number.error());
 
   std::string unit = lower_case(piece.unit);
   if (unit == "byte" || unit == "bytes") unit = "b";

@@ -227,7 +227,7 @@ Result<Arguments> parse_arguments(const Command& program, const std::vector<std:
   }
   if (name.empty() || (!words.empty() && words.front() == "--version")) return parse_for(program, words);
   const auto command = find_command(program, name);
-  if (!command) return tl::unexpected(command.error());
+  if (!command) return std::unexpected(command.error());
   return parse_for(**command, words);
 }
 

@@ -15,7 +15,7 @@ namespace {
 
 constexpr std::size_t file_bytes_max = 1 << 20;  // a longer one is a device, or some other file
 
-tl::unexpected<Error> bad_file(const std::string& place, const std::string& why) {
+std::unexpected<Error> bad_file(const std::string& place, const std::string& why) {
   return failure(std::errc::invalid_argument, place + ": " + why);
 }
 
@@ -77,7 +77,7 @@ Result<FileLine> parse_line(std::string_view line, const std::string& place) {
 
 Result<std::vector<FileLine>> read_config_file(const std::string& path) {
   const auto whole = read_text(path);
-  if (!whole) return tl::unexpected(whole.error());
+  if (!whole) return std::unexpected(whole.error());
   if (whole->find('\0') != whole->npos)
     return bad_file(path, "is not text, since it contains zero bytes: save it as UTF-8");
   std::vector<FileLine> lines;
@@ -87,7 +87,7 @@ Result<std::vector<FileLine>> read_config_file(const std::string& path) {
     const std::string_view text = trimmed(raw);
     if (text.empty() || text.front() == '#' || text.front() == ';') continue;
     auto line = parse_line(text, place);
-    if (!line) return tl::unexpected(line.error());
+    if (!line) return std::unexpected(line.error());
     lines.push_back(*std::move(line));
   }
   return lines;

@@ -28,7 +28,7 @@ namespace {
 
 constexpr std::size_t credential_file_bytes_max = 64 * 1024;
 
-tl::unexpected<Error> bad_credentials(std::string why) {
+std::unexpected<Error> bad_credentials(std::string why) {
   return failure(std::errc::invalid_argument, std::move(why));
 }
 
@@ -38,7 +38,7 @@ Result<SharedCredentials> login_by_secret(std::string_view text) {
   // Producers and sessions belong to the name, so the name stays when the machine is renamed.
   // It is never destroyed, because the thread of a Client may log in while the process exits.
   static const std::string& name = *new std::string(user_and_host());
-  return access::Keyring::read(text).map(
+  return access::Keyring::read(text).transform(
       [](const access::Keyring& keyring) { return transport::Credentials::of_program(keyring, name); });
 }
 
@@ -78,7 +78,7 @@ class LoginFile {
     auto parsed =
         ca_ ? token_in_file(text).and_then([this](std::string_view token) { return login_by(token); })
             : login_by_secret(text);
-    if (!parsed) return tl::unexpected(std::move(parsed.error()));
+    if (!parsed) return std::unexpected(std::move(parsed.error()));
     credentials_ = *std::move(parsed);
     hash_ = hash;
     return {};
@@ -101,7 +101,7 @@ class LoginFile {
       const std::size_t hash = std::hash<std::string_view>()(text);
       if (!authorities_.empty() && hash == ca_hash_) return {};
       auto marks = authorities_in_file(text);
-      if (!marks) return tl::unexpected(std::move(marks.error()));
+      if (!marks) return std::unexpected(std::move(marks.error()));
       authorities_ = *std::move(marks);
       ca_hash_ = hash;
       if (!jwt_.empty())
@@ -127,9 +127,9 @@ using Renewal = transport::Credentials::Renewal;
 
 Result<Renewal> login_by_file(std::string_view named, const std::optional<CaFile>& ca) {
   const auto path = path_from(named, ca ? "token" : "secret");
-  if (!path) return tl::unexpected(path.error());
+  if (!path) return std::unexpected(path.error());
   const auto file = std::make_shared<LoginFile>(*path, ca);
-  return file->read().map([&]() -> Renewal { return [file] { return file->renewed(); }; });
+  return file->read().transform([&]() -> Renewal { return [file] { return file->renewed(); }; });
 }
 
 void use_in_process(const Renewal& renewal) {
@@ -175,7 +175,7 @@ Result<std::string> read_small_file(const std::string& path, std::size_t bytes_m
 
 Result<void> with_file(const std::string& path, const std::function<Result<void>(std::string_view)>& use) {
   auto text = read_start_of_file(path, credential_file_bytes_max).and_then(std::bind_front(text_in, path));
-  if (!text) return tl::unexpected(text.error());
+  if (!text) return std::unexpected(text.error());
   const Result<void> used = use(*text);
   OPENSSL_cleanse(text->data(), text->size());
   if (!used) return bad_credentials(path + " " + used.error().what);
@@ -189,17 +189,17 @@ Result<std::string> path_from(std::string_view named, const std::string& kind) {
     return bad_credentials("this is a " + kind +
                            " itself: write it to a file that only you can read, and name the file");
   std::string path;
-  if (auto taken = into_path(path).take(named); !taken) return tl::unexpected(taken.error());
+  if (auto taken = into_path(path).take(named); !taken) return std::unexpected(taken.error());
   return path;
 }
 
 Result<access::Keyring> read_keyring(const std::string& path) {
   std::optional<access::Keyring> keyring;
   auto used = with_file(path, [&keyring](std::string_view text) {
-    return access::Keyring::read(text).map(
+    return access::Keyring::read(text).transform(
         [&keyring](access::Keyring read) { keyring.emplace(std::move(read)); });
   });
-  if (!used) return tl::unexpected(std::move(used.error()));
+  if (!used) return std::unexpected(std::move(used.error()));
   return *std::move(keyring);
 }
 
@@ -212,7 +212,7 @@ Result<access::GivenCertificate> read_certificate(const std::vector<std::string>
       pem.append(text).append("\n");
       return {};
     });
-    if (!read) return tl::unexpected(std::move(read.error()));
+    if (!read) return std::unexpected(std::move(read.error()));
   }
   auto certificate = access::GivenCertificate::read(pem);
   OPENSSL_cleanse(pem.data(), pem.size());
@@ -222,7 +222,7 @@ Result<access::GivenCertificate> read_certificate(const std::vector<std::string>
 
 Reader into_keyring(std::shared_ptr<access::Keyring>& to) {
   return {[&to](std::string_view named) -> Result<void> {
-    return path_from(named, "secret").and_then(read_keyring).map([&to](access::Keyring keyring) {
+    return path_from(named, "secret").and_then(read_keyring).transform([&to](access::Keyring keyring) {
       to = std::make_shared<access::Keyring>(std::move(keyring));
     });
   }};
@@ -244,10 +244,10 @@ std::vector<Flag> login_flags() {
   const auto ca = std::make_shared<CaFile>(CaFile{.named_by = "--ca FILE or BELLWETHER_CA"});
   const auto take_ca = [ca](std::string_view named) { return into_path(ca->path).take(named); };
   const auto take_token = [ca](std::string_view named) {
-    return login_by_token_file(named, *ca).map(use_in_process);
+    return login_by_token_file(named, *ca).transform(use_in_process);
   };
   const auto take_secret = [](std::string_view named) {
-    return login_by_secret_file(named).map(use_in_process);
+    return login_by_secret_file(named).transform(use_in_process);
   };
   // Readers run in the order of this list, wherever their values come from, so --ca precedes --token.
   return {{.names = "--ca",

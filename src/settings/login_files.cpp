@@ -19,7 +19,7 @@
 namespace bellwether::settings {
 namespace {
 
-tl::unexpected<Error> bad_content(std::string why) {
+std::unexpected<Error> bad_content(std::string why) {
   return failure(std::errc::invalid_argument, std::move(why));
 }
 

@@ -34,13 +34,13 @@ Result<ReadFrom> read_last(std::string_view text) {
   // Lines of a file are counted from 1, messages from 0.
   if (bare.starts_with('+')) return bad_value(text, " is for lines; --from begins at an offset");
   const auto number = read_whole_number(bare.starts_with('-') ? bare.substr(1) : bare);
-  if (!number) return tl::unexpected(number.error());
+  if (!number) return std::unexpected(number.error());
   return last_messages(*number);
 }
 
 Result<ReadFrom> read_since(std::string_view text, TimePoint now) {
   const auto time = read_time(text, now);
-  if (!time) return tl::unexpected(time.error());
+  if (!time) return std::unexpected(time.error());
   const auto since_1970 = std::chrono::duration_cast<std::chrono::milliseconds>(time->time_since_epoch());
   return ReadFrom{ReadFrom::Kind::time,
                   static_cast<std::uint64_t>(std::max<std::int64_t>(0, since_1970.count()))};

@@ -61,7 +61,7 @@ std::string in_quotes(std::string_view text) {
   return result.append(access::without_secrets(text)).append(1, '\'');
 }
 
-tl::unexpected<Error> bad_value(std::string_view text, const std::string& why) {
+std::unexpected<Error> bad_value(std::string_view text, const std::string& why) {
   return failure(std::errc::invalid_argument, in_quotes(text) + why);
 }
 

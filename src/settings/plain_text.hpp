@@ -28,6 +28,6 @@ std::string name_key(std::string_view name);
 std::string in_quotes(std::string_view text);
 
 // Returns an error that quotes the text and continues with `why`.
-tl::unexpected<Error> bad_value(std::string_view text, const std::string& why);
+std::unexpected<Error> bad_value(std::string_view text, const std::string& why);
 
 }  // namespace bellwether::settings

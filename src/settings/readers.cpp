@@ -141,13 +141,13 @@ Reader into_texts(std::vector<std::string>& to) {
 Reader into_paths(std::vector<std::string>& to) {
   return {[&to](std::string_view text) -> Result<void> {
     std::string path;
-    return into_path(path).take(text).map([&] { to.push_back(std::move(path)); });
+    return into_path(path).take(text).transform([&] { to.push_back(std::move(path)); });
   }};
 }
 
 Reader into_members(std::vector<std::string>& to) {
   return {[&to](std::string_view text) -> Result<void> {
-    return read_members(text).map([&to](const std::vector<Address>& members) {
+    return read_members(text).transform([&to](const std::vector<Address>& members) {
       for (const Address& member : members) to.push_back(transport::to_string(member));
     });
   }};
@@ -165,7 +165,7 @@ Flag members_flag(std::vector<std::string>& to, const std::string& help) {
 
 Reader into_address(std::string& to) {
   return {[&to](std::string_view text) -> Result<void> {
-    return read_address(text, {"", usual_port}).map([&](const Address&) { to = text; });
+    return read_address(text, {"", usual_port}).transform([&](const Address&) { to = text; });
   }};
 }
 
@@ -176,8 +176,9 @@ Reader into_number(double& to, double least, double most) {
       words.erase(words.find_last_not_of('0') + 1);
       return words.ends_with('.') ? words.substr(0, words.size() - 1) : words;
     };
-    const auto number = read_number(text).map([](long double exact) { return static_cast<double>(exact); });
-    return within<double>(text, number, least, most, in_words).map([&to](double fit) { to = fit; });
+    const auto number =
+        read_number(text).transform([](long double exact) { return static_cast<double>(exact); });
+    return within<double>(text, number, least, most, in_words).transform([&to](double fit) { to = fit; });
   }};
 }
 

@@ -56,7 +56,7 @@ template <typename Number>
 Reader into_whole_number(Number& to, std::uint64_t least = 0,
                          std::uint64_t most = std::numeric_limits<typename Held<Number>::Type>::max()) {
   return {[&to, least, most](std::string_view text) -> Result<void> {
-    return whole_number_within(text, least, most).map([&to](std::uint64_t number) {
+    return whole_number_within(text, least, most).transform([&to](std::uint64_t number) {
       to = static_cast<typename Held<Number>::Type>(number);
     });
   }};
@@ -66,7 +66,7 @@ template <typename Number>
 Reader into_size(Number& to, std::uint64_t least = 0,
                  std::uint64_t most = std::numeric_limits<std::uint64_t>::max()) {
   return {[&to, least, most](std::string_view text) -> Result<void> {
-    return size_within(text, least, most).map([&to](std::uint64_t bytes) {
+    return size_within(text, least, most).transform([&to](std::uint64_t bytes) {
       to = static_cast<typename Held<Number>::Type>(bytes);
     });
   }};
@@ -77,7 +77,7 @@ template <typename Duration>
 Reader into_duration(Duration& to, std::optional<nanoseconds> bare_unit, nanoseconds least,
                      nanoseconds most) {
   return {[&to, bare_unit, least, most](std::string_view text) -> Result<void> {
-    return duration_within(text, bare_unit, least, most).map([&to](nanoseconds length) {
+    return duration_within(text, bare_unit, least, most).transform([&to](nanoseconds length) {
       to = std::chrono::duration_cast<typename Held<Duration>::Type>(length);
     });
   }};

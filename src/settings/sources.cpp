@@ -11,11 +11,11 @@
 namespace bellwether::settings {
 namespace {
 
-tl::unexpected<Error> wrong(const std::string& place, const std::string& why) {
+std::unexpected<Error> wrong(const std::string& place, const std::string& why) {
   return failure(std::errc::invalid_argument, place + ": " + why);
 }
 
-tl::unexpected<Error> together(std::string what) {
+std::unexpected<Error> together(std::string what) {
   return failure(std::errc::invalid_argument, std::move(what));
 }
 

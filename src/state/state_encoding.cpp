@@ -30,7 +30,7 @@ constexpr std::uint32_t key_digests_flag = 4096;
 constexpr std::uint8_t votes_flag = 1;
 constexpr std::uint8_t stays_learner_flag = 2;
 
-tl::unexpected<Error> not_a_state(const char* why) {
+std::unexpected<Error> not_a_state(const char* why) {
   return failure(std::errc::bad_message, std::string("the encoded state cannot be read: ") + why);
 }
 

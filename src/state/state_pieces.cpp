@@ -53,7 +53,7 @@ Result<State> decode_pieces(Pieces pieces, std::uint64_t bytes, ProducerLimits l
   PieceWindow window(std::move(pieces));
   FieldReader in(window, bytes);
   auto state = decode_state(in, limits);
-  if (window.error()) return tl::unexpected(*window.error());
+  if (window.error()) return std::unexpected(*window.error());
   return state;
 }
 

@@ -73,7 +73,7 @@ Result<void> DiskWriter::write(const std::vector<Records>& batches) {
 
 Result<void> DiskWriter::sync() {
   const auto durable = files_.sync();
-  if (!durable) return tl::unexpected(durable.error());
+  if (!durable) return std::unexpected(durable.error());
   unsynced_bytes_ -= std::exchange(written_unsynced_, 0);
   if (events_.on_durable) events_.on_durable(*durable);
   return {};
@@ -89,7 +89,7 @@ Result<void> DiskWriter::finish() {
 
 Result<void> DiskWriter::sync_and_measure(Disk& disk) const {
   const auto start = std::chrono::steady_clock::now();
-  if (auto synced = disk.sync(); !synced) return tl::unexpected(as_disk_failure(std::move(synced.error())));
+  if (auto synced = disk.sync(); !synced) return std::unexpected(as_disk_failure(std::move(synced.error())));
   if (events_.on_sync) events_.on_sync(std::chrono::steady_clock::now() - start);
   return {};
 }

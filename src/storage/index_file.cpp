@@ -24,7 +24,7 @@ constexpr std::size_t part_point_bytes = 49;
 constexpr std::size_t part_point_bytes_of_version_2 = 32;
 constexpr std::uint64_t index_bytes_max = 256 * 1024 * 1024;
 
-tl::unexpected<Error> broken(const SegmentHeader& segment, const char* why) {
+std::unexpected<Error> broken(const SegmentHeader& segment, const char* why) {
   return failure(std::errc::bad_message, index_name(segment.number) + " cannot be used: " + why);
 }
 
@@ -111,7 +111,7 @@ Result<void> check_index_front(const SegmentHeader& segment, std::span<const std
 Result<IndexFront> decode_index_front(const SegmentHeader& segment, std::span<const std::byte> bytes,
                                       std::uint64_t file_bytes) {
   if (auto checked = check_index_front(segment, bytes); !checked)
-    return tl::unexpected(std::move(checked.error()));
+    return std::unexpected(std::move(checked.error()));
   const FrontCounts counts = counts_in(bytes);
   const std::byte* at = bytes.data() + side_header_bytes;
   std::vector<IndexPoint> points;
@@ -251,15 +251,15 @@ std::vector<std::byte> encode_index(const SegmentHeader& segment, const SegmentI
 
 Result<SegmentIndex> decode_index(const SegmentHeader& segment, std::span<const std::byte> bytes) {
   auto front = decode_index_front(segment, bytes, bytes.size());
-  if (!front) return tl::unexpected(std::move(front.error()));
+  if (!front) return std::unexpected(std::move(front.error()));
   for (const PartLine& line : front->lines) {
     auto list = decode_part_list(segment, line, bytes.subspan(line.list_at, line.list_bytes()));
-    if (!list) return tl::unexpected(std::move(list.error()));
+    if (!list) return std::unexpected(std::move(list.error()));
     front->index.parts().put_list(line.part, *std::move(list));
   }
   if (front->timestamps_bytes > 0) {
     auto timestamps = decode_timestamps(segment, *front, bytes.subspan(front->timestamps_at));
-    if (!timestamps) return tl::unexpected(std::move(timestamps.error()));
+    if (!timestamps) return std::unexpected(std::move(timestamps.error()));
     front->index.parts().put_timestamps(*std::move(timestamps));
   }
   return std::move(front->index);
@@ -273,37 +273,38 @@ Result<void> write_index(Folder& folder, const SegmentHeader& segment, const Seg
 
 Result<SegmentIndex> read_index(Folder& folder, const SegmentHeader& segment) {
   const auto bytes = read_file(folder, index_name(segment.number), index_bytes_max);
-  if (!bytes) return tl::unexpected(bytes.error());
+  if (!bytes) return std::unexpected(bytes.error());
   return decode_index(segment, *bytes);
 }
 
 Result<IndexFront> read_index_front(Folder& folder, const SegmentHeader& segment) {
   const auto disk = folder.open(index_name(segment.number));
-  if (!disk) return tl::unexpected(disk.error());
+  if (!disk) return std::unexpected(disk.error());
   const std::uint64_t file_bytes = (*disk)->size();
   if (file_bytes > index_bytes_max) return broken(segment, "it is larger than any index");
   std::vector<std::byte> bytes(side_header_bytes);
-  if (const auto read = (*disk)->read(0, bytes); !read) return tl::unexpected(read.error());
+  if (const auto read = (*disk)->read(0, bytes); !read) return std::unexpected(read.error());
   bytes.resize(std::min(counts_in(bytes).bytes(), file_bytes));
-  if (const auto read = (*disk)->read(0, bytes); !read) return tl::unexpected(read.error());
+  if (const auto read = (*disk)->read(0, bytes); !read) return std::unexpected(read.error());
   return decode_index_front(segment, bytes, file_bytes);
 }
 
 Result<std::vector<PartPoint>> read_part_list(Folder& folder, const SegmentHeader& segment,
                                               const PartLine& line) {
   const auto disk = folder.open(index_name(segment.number));
-  if (!disk) return tl::unexpected(disk.error());
+  if (!disk) return std::unexpected(disk.error());
   std::vector<std::byte> bytes(line.list_bytes());
-  if (const auto read = (*disk)->read(line.list_at, bytes); !read) return tl::unexpected(read.error());
+  if (const auto read = (*disk)->read(line.list_at, bytes); !read) return std::unexpected(read.error());
   return decode_part_list(segment, line, bytes);
 }
 
 Result<TimestampIndex> read_timestamps(Folder& folder, const SegmentHeader& segment,
                                        const IndexFront& front) {
   const auto disk = folder.open(index_name(segment.number));
-  if (!disk) return tl::unexpected(disk.error());
+  if (!disk) return std::unexpected(disk.error());
   std::vector<std::byte> bytes(front.timestamps_bytes);
-  if (const auto read = (*disk)->read(front.timestamps_at, bytes); !read) return tl::unexpected(read.error());
+  if (const auto read = (*disk)->read(front.timestamps_at, bytes); !read)
+    return std::unexpected(read.error());
   return decode_timestamps(segment, front, bytes);
 }
 

@@ -109,7 +109,7 @@ Result<std::optional<replication::SnapshotPtr>> LogFiles::read_snapshot(Index in
   const auto is_whole = state_files_.prepare(index);
   if (!is_whole) {
     checkpoints_.forget(index);
-    return tl::unexpected(is_whole.error());
+    return std::unexpected(is_whole.error());
   }
   if (!*is_whole) return std::nullopt;
   replication::SnapshotPtr snapshot = state_files_.snapshot(index);
@@ -121,10 +121,10 @@ Result<std::optional<replication::SnapshotPtr>> LogFiles::read_snapshot(Index in
 Result<std::optional<Bytes>> LogFiles::read_state(Index index, std::uint64_t position, std::uint64_t count) {
   const auto is_whole = state_files_.prepare(index);
   if (is_whole && !*is_whole) return std::nullopt;
-  auto bytes = is_whole ? state_files_.read(index, position, count) : tl::unexpected(is_whole.error());
+  auto bytes = is_whole ? state_files_.read(index, position, count) : std::unexpected(is_whole.error());
   if (bytes) return *std::move(bytes);
   checkpoints_.on_broken(index);
-  return tl::unexpected(std::move(bytes.error()));
+  return std::unexpected(std::move(bytes.error()));
 }
 
 // Nobody who needs the base can be given it if its checkpoint is broken. So the next one takes its place, whatever is to be

@@ -30,7 +30,7 @@ Result<LogStore::Opened> LogStore::open(const std::filesystem::path& directory, 
                                         Events events, const std::function<void(double)>& progress) {
   std::error_code error;
   if (options.may_create || std::filesystem::exists(directory, error)) {
-    if (auto made = make_directory(directory); !made) return tl::unexpected(std::move(made.error()));
+    if (auto made = make_directory(directory); !made) return std::unexpected(std::move(made.error()));
   }
   const auto access = options.is_sparse ? PosixFolder::Access::sparse : PosixFolder::Access::read_write;
   return SegmentedLog::open(std::make_unique<PosixFolder>(directory, access), options, std::move(events),

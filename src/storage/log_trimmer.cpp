@@ -49,7 +49,7 @@ void LogTrimmer::trim(std::uint64_t before) {
 
 void LogTrimmer::remove_oldest(std::uint64_t before) {
   const auto names = folder_.list();
-  auto removed = names ? Result<void>() : tl::unexpected(names.error());
+  auto removed = names ? Result<void>() : std::unexpected(names.error());
   if (removed) {
     const std::uint64_t oldest = oldest_in(*names);
     if (oldest >= before) return;

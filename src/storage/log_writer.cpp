@@ -50,8 +50,8 @@ Result<void> LogWriter::write(std::span<const Records> batches) {
 Result<RecordNumber> LogWriter::sync() {
   const std::uint64_t bytes = written_to_ - synced_to_;
   if (auto synced = supply_.pool().is_active() ? sync_segment() : clear_rest_and_sync(); !synced)
-    return tl::unexpected(std::move(synced.error()));
-  if (auto zeroed = write_zeros_if_slow(bytes); !zeroed) return tl::unexpected(std::move(zeroed.error()));
+    return std::unexpected(std::move(synced.error()));
+  if (auto zeroed = write_zeros_if_slow(bytes); !zeroed) return std::unexpected(std::move(zeroed.error()));
   waits_for_sync_ = false;
   durable_number_ = written_number_;
   if (const auto base = std::exchange(written_base_, std::nullopt)) events_.on_base_durable(*base);
@@ -136,7 +136,7 @@ Result<void> LogWriter::go_on_in_next_segment() {
     begin_batch();
   }
   auto next = supply_.take();
-  if (!next) return tl::unexpected(std::move(next.error()));
+  if (!next) return std::unexpected(std::move(next.error()));
   batch_->add_ending(next->header.file);
   if (auto done = put(); !done) return done;
   if (auto done = clear_rest_and_sync(); !done) return done;
@@ -178,7 +178,7 @@ Result<void> LogWriter::clear_rest_and_sync() {
       return cleared;
     segment_.zeroed_to = 0;
   }
-  return sync_segment().map([this] { segment_.stale.reset(); });
+  return sync_segment().transform([this] { segment_.stale.reset(); });
 }
 
 // A segment that was begun during a burst has no zeros (SegmentSupply). When single appends follow, one in hundreds

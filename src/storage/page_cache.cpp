@@ -22,10 +22,10 @@ bool is_never_written(const std::error_code& error) {
 
 Result<void> forget(Folder& folder, const std::string& file) {
   const auto disk = folder.open(file);
-  if (!disk) return tl::unexpected(disk.error());
+  if (!disk) return std::unexpected(disk.error());
   // The system forgets no page that waits to be written.
   if (auto synced = (*disk)->sync(); !synced && !is_never_written(synced.error().code))
-    return tl::unexpected(as_disk_failure(std::move(synced.error())));
+    return std::unexpected(as_disk_failure(std::move(synced.error())));
   (*disk)->drop_cached();
   return {};
 }
@@ -34,7 +34,7 @@ Result<void> forget(Folder& folder, const std::string& file) {
 
 Result<void> forget_newest_segments(Folder& folder) {
   const auto names = folder.list();
-  if (!names) return tl::unexpected(names.error());
+  if (!names) return std::unexpected(names.error());
   std::vector<std::uint64_t> numbers;
   for (const std::string& name : *names) {
     if (const auto number = segment_number(name)) numbers.push_back(*number);

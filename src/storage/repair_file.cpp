@@ -15,7 +15,7 @@ constexpr std::string_view repair_magic = "BELLWREP";
 constexpr std::string_view repair_suffix = ".repair";
 constexpr std::uint32_t repair_version = 1;
 
-tl::unexpected<Error> broken(const SegmentHeader& segment, const std::string& why) {
+std::unexpected<Error> broken(const SegmentHeader& segment, const std::string& why) {
   return failure(std::errc::bad_message, repair_name(segment.number) + " cannot be used: " + why);
 }
 
@@ -44,7 +44,7 @@ Result<void> check_header(const SegmentHeader& segment, std::span<const std::byt
 
 Result<Bytes> read_bytes(Folder& folder, const SegmentHeader& segment) {
   auto bytes = read_file(folder, repair_name(segment.number), segment.bytes);
-  if (!bytes) return tl::unexpected(bytes.error());
+  if (!bytes) return std::unexpected(bytes.error());
   const auto owner = std::make_shared<const std::vector<std::byte>>(*std::move(bytes));
   return Bytes(owner, *owner);
 }
@@ -72,7 +72,7 @@ std::vector<std::byte> encode_repair(const SegmentHeader& segment, const Repaire
 }
 
 Result<RepairedEntries> decode_repair(const SegmentHeader& segment, const Bytes& bytes) {
-  if (auto fits = check_header(segment, bytes.span()); !fits) return tl::unexpected(fits.error());
+  if (auto fits = check_header(segment, bytes.span()); !fits) return std::unexpected(fits.error());
   const std::size_t count = load_little_endian<std::uint32_t>(bytes.data() + 12);
   RepairedEntries entries;
   std::size_t at = side_header_bytes;
@@ -93,7 +93,7 @@ Result<RepairedEntries> decode_repair(const SegmentHeader& segment, const Bytes&
 
 Result<RepairedEntries> read_repair(Folder& folder, const SegmentHeader& segment) {
   const auto bytes = read_bytes(folder, segment);
-  if (!bytes) return tl::unexpected(bytes.error());
+  if (!bytes) return std::unexpected(bytes.error());
   return decode_repair(segment, *bytes);
 }
 

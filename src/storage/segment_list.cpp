@@ -27,10 +27,10 @@ bool is_copy(const SegmentHeader& header, const Disk& disk) {
 
 Result<ListedSegment> read_front(Folder& folder, std::uint64_t number) {
   const auto disk = folder.open(segment_name(number));
-  if (!disk) return tl::unexpected(disk.error());
+  if (!disk) return std::unexpected(disk.error());
   std::array<std::byte, opening_front_bytes> front{};
   const auto filled = (*disk)->read(0, front);
-  if (!filled) return tl::unexpected(filled.error());
+  if (!filled) return std::unexpected(filled.error());
   const auto header = decode_segment_header(std::span(front).first(*filled));
   if (!header) {
     if (header.error().code == std::errc::not_supported) {
@@ -55,7 +55,7 @@ Result<ListedSegment> read_front(Folder& folder, std::uint64_t number) {
 // Those that follow one another up to the newest: what is left before a gap was being removed.
 Result<std::vector<std::uint64_t>> numbers_in(Folder& folder) {
   const auto names = folder.list();
-  if (!names) return tl::unexpected(names.error());
+  if (!names) return std::unexpected(names.error());
   std::vector<std::uint64_t> numbers;
   for (const std::string& name : *names) {
     if (const auto number = segment_number(name)) numbers.push_back(*number);
@@ -86,14 +86,14 @@ Result<void> check_chain(const Folder& folder, const ListedSegment& segment, con
 
 Result<std::vector<ListedSegment>> list_segments(Folder& folder) {
   const auto numbers = numbers_in(folder);
-  if (!numbers) return tl::unexpected(numbers.error());
+  if (!numbers) return std::unexpected(numbers.error());
   std::vector<ListedSegment> segments;
   for (const std::uint64_t number : *numbers) {
     auto segment = read_front(folder, number);
-    if (!segment) return tl::unexpected(std::move(segment.error()));
+    if (!segment) return std::unexpected(std::move(segment.error()));
     if (!segments.empty()) {
       if (auto fits = check_chain(folder, segments.back(), *segment); !fits) {
-        return tl::unexpected(std::move(fits.error()));
+        return std::unexpected(std::move(fits.error()));
       }
     }
     segments.push_back(*std::move(segment));
@@ -103,7 +103,7 @@ Result<std::vector<ListedSegment>> list_segments(Folder& folder) {
 
 Result<bool> has_segments(Folder& folder) {
   const auto numbers = numbers_in(folder);
-  if (!numbers) return tl::unexpected(numbers.error());
+  if (!numbers) return std::unexpected(numbers.error());
   return !numbers->empty();
 }
 

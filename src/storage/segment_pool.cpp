@@ -43,16 +43,18 @@ Result<bool> SegmentPool::retire(std::uint64_t number) {
   if (files_.size() >= capacity()) return false;
   File file{numbered_name(number, retired_suffix), stale_};
   // After a power cut, the old name must not lead to the next segment's bytes.
-  return folder_.rename(segment_name(number), file.name).and_then([this] { return folder_.sync(); }).map([&] {
-    files_.push_back(std::move(file));
-    return true;
-  });
+  return folder_.rename(segment_name(number), file.name)
+      .and_then([this] { return folder_.sync(); })
+      .transform([&] {
+        files_.push_back(std::move(file));
+        return true;
+      });
 }
 
 std::optional<SegmentPool::File> SegmentPool::take() {
   if (files_.empty() || !is_active()) return std::nullopt;
   const std::string& name = files_.front().name;
-  const auto bytes = folder_.open(name).map([](const auto& disk) { return disk->size(); });
+  const auto bytes = folder_.open(name).transform([](const auto& disk) { return disk->size(); });
   if (bytes != segment_bytes_ || !folder_.is_unshared(name)) {
     remove_oldest();
     return std::nullopt;

@@ -19,7 +19,7 @@ namespace {
 Result<void> write_staging(Folder& folder, const std::string& staging, SegmentHeader& header,
                            std::span<const Piece> records) {
   auto disk = header.is_reused ? folder.open(staging) : folder.create(staging);
-  if (!disk) return tl::unexpected(std::move(disk.error()));
+  if (!disk) return std::unexpected(std::move(disk.error()));
   header.birth_s = (*disk)->birth_s();
   const auto encoded = encode_segment_header(header);
   const Piece piece(encoded);
@@ -45,11 +45,11 @@ Result<OpenSegment> make_segment_in(Folder& folder, const std::string& staging, 
   if (written) written = folder.rename(staging, name);
   if (!written) {
     (void)folder.remove(staging);  // it may have taken the last room, which others need
-    return tl::unexpected(std::move(written.error()));
+    return std::unexpected(std::move(written.error()));
   }
-  if (auto synced = folder.sync(); !synced) return tl::unexpected(std::move(synced.error()));
+  if (auto synced = folder.sync(); !synced) return std::unexpected(std::move(synced.error()));
   auto named = folder.open(name);  // so that messages name it as it is called now
-  if (!named) return tl::unexpected(std::move(named.error()));
+  if (!named) return std::unexpected(std::move(named.error()));
   return OpenSegment{header, *std::move(named)};
 }
 
@@ -127,7 +127,7 @@ void SegmentSupply::try_again() {
 }
 
 Result<OpenSegment> SegmentSupply::make_after(const SegmentHeader& last) {
-  if (auto room = check_room(); !room) return tl::unexpected(std::move(room.error()));
+  if (auto room = check_room(); !room) return std::unexpected(std::move(room.error()));
   const SegmentHeader header = header_after(last, segment_bytes_, FileId{draw_id_()});
   const auto file = pool_.take();
   if (!file) return make_segment(folder_, header);
@@ -201,7 +201,7 @@ void SegmentSupply::end_zeros(Result<void> result) {
   writing_zeros_ = false;
   const bool is_harmless = result || is_no_room(result.error().code);  // without zeros it does as well
   if (!is_harmless)
-    ready_ = tl::unexpected(std::move(result.error()));  // a file that failed once is not used
+    ready_ = std::unexpected(std::move(result.error()));  // a file that failed once is not used
   changed_.notify_all();
 }
 
@@ -216,7 +216,7 @@ Result<OpenSegment> SegmentSupply::take() {
   const auto last = std::exchange(missing_after_, std::nullopt);
   lock.unlock();
   if (last) taken = make_segment(folder_, header_after(*last, segment_bytes_, FileId{draw_id_()}));
-  if (!taken) return tl::unexpected(not_made(taken.error()));
+  if (!taken) return std::unexpected(not_made(taken.error()));
   return taken;
 }
 

@@ -14,7 +14,7 @@ constexpr std::chrono::seconds idle_files_close_after{30};
 Result<LogStore::Opened> SegmentedLog::open(std::unique_ptr<Folder> folder, const LogOptions& options,
                                             Events events, const std::function<void(double)>& progress) {
   auto opened = open_log(std::move(folder), options, progress);
-  if (!opened) return tl::unexpected(std::move(opened.error()));
+  if (!opened) return std::unexpected(std::move(opened.error()));
   auto state = std::move(opened->state);
   auto report = std::move(opened->report);
   std::unique_ptr<SegmentedLog> store(
@@ -62,7 +62,7 @@ void SegmentedLog::write_checkpoint(EncodedCheckpoint checkpoint, CheckpointDone
 void SegmentedLog::read_snapshot(Index index, SnapshotDone done) {
   reader_.run_soon([this, index, done = std::move(done)]() mutable {
     auto snapshot = files_.read_snapshot(index);
-    if (!snapshot) return done(tl::unexpected(std::move(snapshot.error())));
+    if (!snapshot) return done(std::unexpected(std::move(snapshot.error())));
     if (!*snapshot) return read_snapshot(index, std::move(done));
     close_idle_later();
     done(**std::move(snapshot));
@@ -72,7 +72,7 @@ void SegmentedLog::read_snapshot(Index index, SnapshotDone done) {
 void SegmentedLog::read_state(Index index, std::uint64_t position, std::uint64_t count, StateDone done) {
   reader_.run_soon([this, index, position, count, done = std::move(done)]() mutable {
     auto bytes = files_.read_state(index, position, count);
-    if (!bytes) return done(tl::unexpected(std::move(bytes.error())));
+    if (!bytes) return done(std::unexpected(std::move(bytes.error())));
     if (!*bytes) return read_state(index, position, count, std::move(done));
     close_idle_later();
     done(**std::move(bytes));

@@ -49,9 +49,9 @@ Result<void> write_once(const std::filesystem::path& log, const LogOptions& opti
   events.on_durable = [outcome, wanted](RecordNumber upto) {
     if (upto >= *wanted) outcome->tell({});
   };
-  events.on_failure = [outcome](Error error) { outcome->tell(tl::unexpected(std::move(error))); };
+  events.on_failure = [outcome](Error error) { outcome->tell(std::unexpected(std::move(error))); };
   auto opened = LogStore::open(log, options, std::move(events));
-  if (!opened) return tl::unexpected(std::move(opened.error()));
+  if (!opened) return std::unexpected(std::move(opened.error()));
   auto records = numbered(make(opened->state));
   Result<void> result;
   if (!records.empty()) {

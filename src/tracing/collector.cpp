@@ -15,7 +15,7 @@ namespace {
 constexpr std::string_view traces_path = "/v1/traces";
 constexpr std::size_t headers_file_bytes_max = 16 * 1024;
 
-tl::unexpected<Error> bad_collector(std::string why) {
+std::unexpected<Error> bad_collector(std::string why) {
   return failure(std::errc::invalid_argument, std::move(why));
 }
 

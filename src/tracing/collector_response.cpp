@@ -1,8 +1,7 @@
 #include "tracing/collector_response.hpp"
 
-#include <algorithm>
+#include <nlohmann/json.hpp>
 
-#include "base/json_bounds.hpp"
 #include "base/parse_integer.hpp"
 #include "base/printable.hpp"
 
@@ -12,27 +11,26 @@ namespace {
 constexpr std::size_t shown_status_bytes_max = 80;
 constexpr std::size_t shown_reason_bytes_max = 200;
 
-// Returns the text from the value of a field on, or an empty text. The body has two fields, and a name in quotes cannot occur within a
-// JSON string, so no parser is needed. Protobuf's JSON allows both spellings of a name.
-std::string_view from_value_of(std::string_view json, const char* name, const char* other_spelling) {
+// Returns null if `object` lacks the field. Protobuf's JSON allows both spellings of a name.
+const nlohmann::json& field_of(const nlohmann::json& object, const char* name, const char* other_spelling) {
+  static const nlohmann::json missing;
   for (const char* spelling : {name, other_spelling}) {
-    const std::string quoted = std::string("\"") + spelling + "\"";
-    const auto at = json.find(quoted);
-    if (at == std::string_view::npos) continue;
-    return json.substr(std::min(json.size(), json.find_first_not_of(": \t\r\n", at + quoted.size())));
+    if (const auto found = object.find(spelling); found != object.end()) return *found;
   }
-  return {};
+  return missing;
 }
 
-Rejection rejection_in(std::string_view json) {
-  std::string_view count = from_value_of(json, "rejectedSpans", "rejected_spans");
+Rejection rejection_in(std::string_view body) {
+  const auto response = nlohmann::json::parse(body, nullptr, false);
+  const auto& partial = field_of(response, "partialSuccess", "partial_success");
+  Rejection rejection;
+  const auto& count = field_of(partial, "rejectedSpans", "rejected_spans");
+  if (count.is_number_unsigned()) rejection.spans = count.get<std::uint64_t>();
   // A 64-bit number may be written as a string.
-  if (count.starts_with('"')) count.remove_prefix(1);
-  Rejection rejection{.spans = leading_integer<std::uint64_t>(count)};
-  const std::string_view reason = from_value_of(json, "errorMessage", "error_message");
-  if (reason.starts_with('"'))
-    rejection.reason =
-        printable(reason.substr(1, std::min(end_of_json_string(reason, 0) - 1, shown_reason_bytes_max)));
+  if (count.is_string()) rejection.spans = leading_integer<std::uint64_t>(count.get<std::string>());
+  const auto& reason = field_of(partial, "errorMessage", "error_message");
+  if (reason.is_string())
+    rejection.reason = printable(reason.get<std::string>().substr(0, shown_reason_bytes_max));
   return rejection;
 }
 

@@ -15,7 +15,7 @@ constexpr std::size_t response_bytes_max = 32 * 1024;
 // A collector may reject a few spans of every other batch, which must not fill the log.
 constexpr std::chrono::hours rejection_told_every{1};
 
-tl::unexpected<Error> not_taken(std::string why) { return failure(std::errc::io_error, std::move(why)); }
+std::unexpected<Error> not_taken(std::string why) { return failure(std::errc::io_error, std::move(why)); }
 
 }  // namespace
 
@@ -96,7 +96,7 @@ asio::awaitable<Result<Rejection>> Exporter::deliver(const Batch* batch) {
       .has_enough = has_verdict};
   const auto parsed = co_await caller_.call(std::move(request));
   caller_.close();
-  if (!parsed) co_return tl::unexpected(parsed.error());
+  if (!parsed) co_return std::unexpected(parsed.error());
   co_return verdict_of(parsed->response());
 }
 

@@ -17,13 +17,6 @@ std::uint64_t new_span_id() {
   return std::max<std::uint64_t>(numbers(), 1);
 }
 
-// The attribute is made in its place, since GCC 12 takes the move of a new one for a read of unset bytes.
-Attribute& add_attribute(SpanData& span, const char* key) {
-  Attribute& attribute = span.attributes.emplace_back();
-  attribute.key = key;
-  return attribute;
-}
-
 }  // namespace
 
 void send_spans_to(Sink* sink) { sink_of_process = sink; }
@@ -48,11 +41,11 @@ TraceParent Span::as_parent() const {
 }
 
 void Span::set(const char* key, std::string_view text) {
-  if (data_) add_attribute(*data_, key).value.emplace<std::string>(text);
+  if (data_) data_->attributes.push_back({key, std::string(text)});
 }
 
 void Span::set(const char* key, std::uint64_t number) {
-  if (data_) add_attribute(*data_, key).value = number;
+  if (data_) data_->attributes.push_back({key, number});
 }
 
 void Span::fail(std::string_view type) {

@@ -9,7 +9,7 @@ bellwether_layer(transport
 
 set_source_files_properties(asio_impl.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)  # all of Asio, which never changes
 
-# GCC 12 inlines the operator new of Asio's coroutine frames but not their operator delete, and then takes the two for a
-# mismatch. Public: whoever writes a coroutine over this layer sees the same.
-target_compile_options(${layer_prefix}transport PUBLIC $<$<CXX_COMPILER_ID:GNU>:-Wno-mismatched-new-delete>)
+# An optimizing GCC inlines the operator delete of Asio's coroutine frames but not their operator new, and then takes the two for a
+# mismatch. The option is public, because every coroutine over this layer has such a frame.
+target_compile_options(${layer_prefix}transport PUBLIC $<$<AND:$<CXX_COMPILER_ID:GNU>,$<CONFIG:Release>>:-Wno-mismatched-new-delete>)
 bellwether_works_without_descriptors(transport)

@@ -50,10 +50,10 @@ std::error_code bind_and_listen(tcp::acceptor& acceptor, const tcp::endpoint& en
 
 Result<tcp::acceptor> open_acceptor(asio::io_context& io, const std::string& host, std::uint16_t port) {
   const auto endpoint = resolve(io, host, port);
-  if (!endpoint) return tl::unexpected(endpoint.error());
+  if (!endpoint) return std::unexpected(endpoint.error());
   tcp::acceptor acceptor(io);
   if (const std::error_code error = bind_and_listen(acceptor, *endpoint)) {
-    return tl::unexpected(bind_error(error, host, port));
+    return std::unexpected(bind_error(error, host, port));
   }
   return acceptor;
 }

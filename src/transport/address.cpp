@@ -6,7 +6,7 @@
 namespace bellwether::transport {
 namespace {
 
-tl::unexpected<Error> not_an_address(std::string_view text) {
+std::unexpected<Error> not_an_address(std::string_view text) {
   std::string what(text.empty() ? "(nothing)" : text);
   what += " is not an address: write HOST:PORT with a port from 1 to 65535, for example 127.0.0.1:8001";
   return failure(std::errc::invalid_argument, std::move(what));

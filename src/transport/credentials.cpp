@@ -35,7 +35,7 @@ constexpr std::array<unsigned char, 13> offered_protocols = {12,  'b', 'e', 'l',
 
 Result<std::shared_ptr<const Credentials>> Credentials::of_token(const std::string& token) {
   const auto mark = access::mark_in(token);
-  if (!mark) return tl::unexpected(mark.error());
+  if (!mark) return std::unexpected(mark.error());
   return std::shared_ptr<const Credentials>(new Credentials({{*mark, token}}, nullptr));
 }
 

@@ -177,7 +177,7 @@ asio::awaitable<Dial::Outcome> Dial::connect(HostAndPort where, std::vector<asio
 
 asio::awaitable<Dial::Outcome> Dial::outcome_of(std::shared_ptr<Attempt> attempt) {
   while (!attempt->is_over) co_await attempt->ended.wait();
-  if (!attempt->connected) co_return tl::unexpected(attempt->error);
+  if (!attempt->connected) co_return std::unexpected(attempt->error);
   Outcome socket(*std::move(attempt->connected));
   co_return std::move(socket);
 }

@@ -8,12 +8,12 @@
 #include <asio/awaitable.hpp>
 #include <asio/ip/tcp.hpp>
 #include <chrono>
+#include <expected>
 #include <memory>
 #include <string>
 #include <system_error>
 #include <vector>
 
-#include "base/expected.hpp"
 #include "transport/address.hpp"
 
 namespace bellwether::transport {
@@ -21,7 +21,7 @@ namespace bellwether::transport {
 // One attempt. It has no time limit of its own: the caller's limit covers more than the connection, and calls cancel().
 class Dial {
  public:
-  using Outcome = tl::expected<asio::ip::tcp::socket, std::error_code>;
+  using Outcome = std::expected<asio::ip::tcp::socket, std::error_code>;
 
   static constexpr std::chrono::milliseconds next_address_after{250};
 

@@ -17,8 +17,8 @@ namespace bellwether::transport {
 // A body of this size takes up to a millisecond.
 constexpr std::size_t body_bytes_decoded_at_once_max = 2 * limits::mib;
 
-using DecodedFrame = tl::expected<Tagged, PacketError>;
-using ParsedLine = tl::expected<HeaderLine, PacketError>;
+using DecodedFrame = std::expected<Tagged, PacketError>;
+using ParsedLine = std::expected<HeaderLine, PacketError>;
 
 // These two call `done` later on the executor. `done` may be destroyed on either thread, so it must not own a
 // connection.

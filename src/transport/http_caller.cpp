@@ -141,7 +141,7 @@ asio::awaitable<Result<HttpResponseParser>> HttpCaller::call_by(const Proxy* rou
   if (!parser.is_complete() || !parser.unparsed().empty() || parser.response().status >= 300) close();
   if (is_late_ && parser.response().status == 0)
     co_return failure(std::errc::timed_out, "it does not answer in time");
-  if (!connected) co_return tl::unexpected(connected.error());
+  if (!connected) co_return std::unexpected(connected.error());
   co_return parser;
 }
 

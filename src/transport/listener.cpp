@@ -479,7 +479,7 @@ Result<std::unique_ptr<Listener>> Listener::open(asio::io_context& io, const std
                                                  std::uint16_t port, PacketHandler& handler,
                                                  ConnectionLimits limits) {
   auto acceptor = open_acceptor(io, host, port);
-  if (!acceptor) return tl::unexpected(acceptor.error());
+  if (!acceptor) return std::unexpected(acceptor.error());
   auto impl = std::make_shared<Impl>(*std::move(acceptor), handler, limits);
   return std::unique_ptr<Listener>(new Listener(std::move(impl)));
 }

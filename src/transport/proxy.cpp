@@ -34,7 +34,9 @@ bool entry_lists(std::string entry, const HostAndPort& server) {
   std::error_code is_name;
   const asio::ip::address address = asio::ip::make_address(server.host, is_name);
   if (!is_name)
-    return Network::read(entry).map([&](const Network& one) { return one.has(address); }).value_or(false);
+    return Network::read(entry)
+        .transform([&](const Network& one) { return one.has(address); })
+        .value_or(false);
   const auto dotted = [](std::string name) {
     name.erase(0, name.find_first_not_of("*."));
     return "." + ascii::lower_case(name) + (name.ends_with('.') ? "" : ".");

@@ -7,22 +7,22 @@
 
 namespace bellwether::transport {
 
-tl::expected<Url, std::string> parse_url(std::string_view text) {
+std::expected<Url, std::string> parse_url(std::string_view text) {
   Url url;
   url.uses_tls = text.starts_with("https://");
   if (!text.starts_with(url.scheme()))
-    return tl::unexpected<std::string>("does not begin with http:// or https://");
+    return std::unexpected<std::string>("does not begin with http:// or https://");
   if (std::ranges::any_of(text, [](unsigned char letter) { return letter <= ' ' || letter == 0x7f; }))
-    return tl::unexpected<std::string>("has a space or a control character; write it percent-encoded");
+    return std::unexpected<std::string>("has a space or a control character; write it percent-encoded");
   text = text.substr(0, text.find('#')).substr(url.scheme().size());
   url.authority = text.substr(0, text.find_first_of("/?"));
   if (url.authority.find('@') != std::string::npos)
-    return tl::unexpected<std::string>("names a user; send the header Authorization instead");
+    return std::unexpected<std::string>("names a user; send the header Authorization instead");
   url.path = text.substr(url.authority.size());
   if (!url.path.starts_with('/')) url.path.insert(0, 1, '/');
   const bool has_port = !url.authority.ends_with(']') && url.authority.find(':') != std::string::npos;
   auto address = parse_address(url.authority + (has_port ? "" : url.uses_tls ? ":443" : ":80"));
-  if (!address) return tl::unexpected<std::string>("names no host, or a port outside 1 to 65535");
+  if (!address) return std::unexpected<std::string>("names no host, or a port outside 1 to 65535");
   url.address = *std::move(address);
   return url;
 }

@@ -18,7 +18,7 @@ struct Url {
 };
 
 // The error continues a sentence that begins with "the URL". It does not repeat the URL, which may have a password.
-tl::expected<Url, std::string> parse_url(std::string_view text);
+std::expected<Url, std::string> parse_url(std::string_view text);
 
 // Encodes all bytes but ASCII letters, digits and those in `plain`. The default suits a path.
 std::string percent_encoded(std::string_view text, std::string_view plain = "-_.~/");

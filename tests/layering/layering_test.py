@@ -70,9 +70,6 @@ class Rules(unittest.TestCase):
         for header in ("chrono", "thread", "asio/ip/tcp.hpp", "spdlog/spdlog.h", "nlohmann/json.hpp", "fstream", "sys/socket.h"):
             self.one_problem("src/replication/a.cpp", f"#include <{header}>\n", "the core must not include")
 
-    def test_expected_comes_through_one_header(self):
-        self.one_problem("src/node/a.cpp", "#include <tl/expected.hpp>\n", "base/expected.hpp")
-
     def test_let_the_codec_have_json(self):
         self.no_problem("src/protocol/codec.cpp", "#include <nlohmann/json.hpp>\n")
 

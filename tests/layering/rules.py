@@ -101,7 +101,7 @@ BANNED_IN_CORE = re.compile(
 ASIO_LAYERS = {"transport", "tracing", "bucket", "client", "library", "producer", "ctl", "login", "node", "agent", "tools",
                *FRONT_ENDS} - {"api/dashboard"}
 JSON_LAYERS = {"codec", "storage", "backup", "node", "client", "library", "ctl", "api/http", "api/consul", "tools",
-               "json_input", "bucket", "login", "agent", "schema", "api/registry", "redrive"}
+               "json_input", "bucket", "login", "agent", "schema", "api/registry", "redrive", "tracing"}
 NEVER_IN_HEADER = re.compile(r"nlohmann/json\.hpp$")
 # The codec's own headers may hold the heavy one, since no other layer may include them.
 CODEC_PRIVATE = "protocol/json*"
@@ -181,8 +181,6 @@ def own_include(path, layer, include, files):
 
 def library_include(path, layer, include):
     layer = "node" if layer in INSIDE_NODE else layer
-    if include == "tl/expected.hpp" and path != "src/base/expected.hpp":
-        return f"{path}: include \"base/expected.hpp\", which makes a dropped result a warning"
     if layer in CORE and BANNED_IN_CORE.search(include):
         return f"{path}: the core must not include <{include}>"
     if path.endswith(".hpp") and NEVER_IN_HEADER.search(include) and not fnmatch.fnmatch(path, f"src/{CODEC_PRIVATE}"):

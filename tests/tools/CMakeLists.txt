@@ -11,5 +11,5 @@ if(CMAKE_GENERATOR STREQUAL Ninja)
 endif()
 file(CONFIGURE OUTPUT dropped_result.cpp CONTENT "#include <base/result.hpp>\nbellwether::Result<void> save();\nvoid drop() { save(); }\n")
 add_test(NAME tools.dropped_result COMMAND ${CMAKE_CXX_COMPILER} -std=c++23 -fsyntax-only -I${PROJECT_SOURCE_DIR}/src
-  -I$<TARGET_PROPERTY:bellwether_expected,INTERFACE_INCLUDE_DIRECTORIES> dropped_result.cpp)
+  dropped_result.cpp)
 set_tests_properties(tools.dropped_result PROPERTIES PASS_REGULAR_EXPRESSION "nodiscard")

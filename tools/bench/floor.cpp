@@ -42,7 +42,7 @@ class Descriptor {
   int number_;
 };
 
-tl::unexpected<Error> failed(const char* what) {
+std::unexpected<Error> failed(const char* what) {
   return failure(std::error_code(errno, std::generic_category()), std::string("the floor: ") + what);
 }
 
@@ -85,7 +85,7 @@ Result<nanoseconds> time_syncs_of(std::uint32_t nodes, const std::string& direct
   for (std::thread& thread : threads) thread.join();
   Times all;
   for (const Result<Times>& times : of_each) {
-    if (!times) return tl::unexpected(times.error());
+    if (!times) return std::unexpected(times.error());
     all.insert(all.end(), times->begin(), times->end());
   }
   return median(std::move(all));
@@ -167,7 +167,7 @@ Result<nanoseconds> time_round_trips(int other_core) {
 Result<Floor> measure_floor(const std::string& directory, std::uint32_t nodes) {
   Floor floor;
   const auto measure = [](nanoseconds& into, const Result<nanoseconds>& measured) -> Result<void> {
-    if (!measured) return tl::unexpected(measured.error());
+    if (!measured) return std::unexpected(measured.error());
     into = *measured;
     return {};
   };
@@ -175,7 +175,7 @@ Result<Floor> measure_floor(const std::string& directory, std::uint32_t nodes) {
   if (done) done = measure(floor.alone.round_trip, time_round_trips(0));
   if (done) done = measure(floor.together.sync, time_syncs_of(nodes, directory));
   if (done) done = measure(floor.together.round_trip, time_round_trips(1));
-  if (!done) return tl::unexpected(done.error());
+  if (!done) return std::unexpected(done.error());
   return floor;
 }
 

@@ -85,7 +85,7 @@ Result<std::string> leader_in_metadata(std::string_view answer) {
   if (error == 0) error = fields.fixed<std::int16_t>();
   skip_numbers(fields, 1);  // part
   const auto leader = addresses.find(fields.fixed<std::int32_t>());
-  if (const auto good = check_answer(fields, "Metadata", error); !good) return tl::unexpected(good.error());
+  if (const auto good = check_answer(fields, "Metadata", error); !good) return std::unexpected(good.error());
   if (leader == addresses.end()) return failure(std::errc::protocol_error, "Metadata names no leader");
   return leader->second;
 }
@@ -102,7 +102,7 @@ Result<KafkaProducer> producer_in(std::string_view answer) {
   skip_numbers(fields, 2);  // correlation id, throttle
   const auto error = fields.fixed<std::int16_t>();
   const KafkaProducer producer{fields.fixed<std::int64_t>(), fields.fixed<std::int16_t>()};
-  return check_answer(fields, "InitProducerId", error).map([&] { return producer; });
+  return check_answer(fields, "InitProducerId", error).transform([&] { return producer; });
 }
 
 ProduceRequests::ProduceRequests(std::string_view topic, const KafkaProducer& producer,

@@ -87,10 +87,10 @@ asio::awaitable<Result<void>> KafkaStream::reach_leader() {
     leader = answer.and_then(leader_in_metadata);
     if (leader || is_stopped_) break;
   }
-  if (!leader) co_return tl::unexpected(leader.error());
+  if (!leader) co_return std::unexpected(leader.error());
   std::string request = producer_id_request();
   const Result<std::string> answer = co_await ask(*leader, std::move(request));
-  co_return answer.and_then(producer_in).map([&](const KafkaProducer& producer) {
+  co_return answer.and_then(producer_in).transform([&](const KafkaProducer& producer) {
     requests_.emplace(topic, producer, load_);
   });
 }

@@ -37,8 +37,8 @@ class CpuMeter {
 
 }  // namespace
 
-tl::expected<Measured, LoadFailure> measure(InterruptibleLoop& loop, const std::vector<std::string>& members,
-                                            const std::vector<pid_t>& servers, const LoadOptions& options) {
+std::expected<Measured, LoadFailure> measure(InterruptibleLoop& loop, const std::vector<std::string>& members,
+                                             const std::vector<pid_t>& servers, const LoadOptions& options) {
   CpuMeter meter(servers);
   std::optional<LoadFailure> reading_failed;
   Readers readers(loop.io(), members, options, [&](const std::string& what) {
@@ -63,10 +63,10 @@ tl::expected<Measured, LoadFailure> measure(InterruptibleLoop& loop, const std::
   load.stop();
   readers.stop();
   loop.drain();
-  if (loop.is_interrupted()) return tl::unexpected(LoadFailure{true, "stopped by a signal"});
-  if (reading_failed) return tl::unexpected(*reading_failed);
-  if (load.failure()) return tl::unexpected(*load.failure());
-  if (!meter.problem().empty()) return tl::unexpected(LoadFailure{true, meter.problem()});
+  if (loop.is_interrupted()) return std::unexpected(LoadFailure{true, "stopped by a signal"});
+  if (reading_failed) return std::unexpected(*reading_failed);
+  if (load.failure()) return std::unexpected(*load.failure());
+  if (!meter.problem().empty()) return std::unexpected(LoadFailure{true, meter.problem()});
   return Measured{load.measurement(), meter.times(), load.leader_changes(), load.unacknowledged(),
                   readers.counts()};
 }

@@ -6,10 +6,10 @@
 #include <sys/types.h>
 
 #include <cstdint>
+#include <expected>
 #include <string>
 #include <vector>
 
-#include "base/expected.hpp"
 #include "interruptible_loop.hpp"
 #include "load.hpp"
 #include "measurement.hpp"
@@ -28,7 +28,7 @@ struct Measured {
 };
 
 // `servers`: whose CPU time counts; empty: nobody knows.
-tl::expected<Measured, LoadFailure> measure(InterruptibleLoop& loop, const std::vector<std::string>& members,
-                                            const std::vector<pid_t>& servers, const LoadOptions& options);
+std::expected<Measured, LoadFailure> measure(InterruptibleLoop& loop, const std::vector<std::string>& members,
+                                             const std::vector<pid_t>& servers, const LoadOptions& options);
 
 }  // namespace bellwether::bench

@@ -94,7 +94,7 @@ std::vector<settings::Flag> define_servers(Options& options, Texts& texts) {
   const auto add_pids = [&options](std::string_view text) -> Result<void> {
     for (const std::string_view one : settings::parts_of_list(text)) {
       const auto pid = settings::whole_number_within(one, 1, std::numeric_limits<pid_t>::max());
-      if (!pid) return tl::unexpected(pid.error());
+      if (!pid) return std::unexpected(pid.error());
       options.servers.push_back(static_cast<pid_t>(*pid));
     }
     return {};

@@ -43,12 +43,12 @@ std::optional<StatusAnswer> ask_for_status(const std::string& address) {
 
 Result<std::unique_ptr<Cluster>> Cluster::start(const OwnCluster& options) {
   auto group = ProcessGroup::make(options.parent_directory);
-  if (!group) return tl::unexpected(std::move(group.error()));
+  if (!group) return std::unexpected(std::move(group.error()));
   auto cluster = std::make_unique<Cluster>(std::move(*group));
   for (std::uint32_t i = 0; i < options.nodes; ++i) {
     Result<void> added = cluster->add_node(options);
     if (added) added = cluster->wait_for_voters();
-    if (!added) return tl::unexpected(std::move(added.error()));
+    if (!added) return std::unexpected(std::move(added.error()));
   }
   return cluster;
 }

@@ -43,7 +43,7 @@ Result<void> ProcessGroup::start(const std::string& name, const std::vector<std:
   started.name = name;
   started.log = directory_ + "/" + name + ".log";
   Result<pid_t> id = start_process(words, started.log);
-  if (!id) return tl::unexpected(std::move(id.error()));
+  if (!id) return std::unexpected(std::move(id.error()));
   started.id = *id;
   processes_.push_back(std::move(started));
   return {};

@@ -143,8 +143,8 @@ class MemoryFolder::Handle final : public Folder {
 
   Result<std::unique_ptr<Disk>> create(const std::string& file) override {
     const std::scoped_lock lock(folder_.mutex_);
-    if (auto room = folder_.take_room({}, 1); !room) return tl::unexpected(std::move(room.error()));
-    if (auto begun = folder_.begin_operation({}); !begun) return tl::unexpected(std::move(begun.error()));
+    if (auto room = folder_.take_room({}, 1); !room) return std::unexpected(std::move(room.error()));
+    if (auto begun = folder_.begin_operation({}); !begun) return std::unexpected(std::move(begun.error()));
     Names names = folder_.names_;
     names[file] = std::make_shared<File>();
     names[file]->birth_s = ++folder_.last_birth_s_;

@@ -23,8 +23,6 @@ target_include_directories(simulation PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
 target_link_libraries(simulation PUBLIC replication compaction timers storage memory_folder node_hello client_attempts)
 # One seed is one run whatever the compiler: none of them may fuse a multiplication with an addition.
 target_compile_options(simulation PUBLIC -ffp-contract=off)
-# GCC 12 sees an overlap in every `"text" + string` at -O3 (its bug 105651).
-target_compile_options(simulation PUBLIC $<$<CXX_COMPILER_ID:GNU>:-Wno-restrict>)
 
 add_executable(bellwether-simulate main.cpp options.cpp runner.cpp summary.cpp)
 target_link_libraries(bellwether-simulate PRIVATE simulation settings)

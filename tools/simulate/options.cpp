@@ -60,7 +60,7 @@ static_assert(!fault_sentences.back().empty(), "each kind of fault has its sente
 template <typename To, typename Parse>
 settings::Reader into(To& to, Parse parse) {
   return {[&to, parse](std::string_view text) {
-    return parse(text).map([&to](auto value) { to = std::move(value); });
+    return parse(text).transform([&to](auto value) { to = std::move(value); });
   }};
 }
 

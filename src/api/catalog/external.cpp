@@ -16,9 +16,9 @@ void redefine(Instance& instance, NodeId node, Service service) {
   instance.member = node;
 }
 
-tl::unexpected<ErrorAnswer> too_many(ErrorCode code, std::size_t limit, const std::string& what) {
-  return tl::unexpected(refusal(code, "there are " + std::to_string(limit) + " " + what + " already",
-                                "deregister those that are not needed"));
+std::unexpected<ErrorAnswer> too_many(ErrorCode code, std::size_t limit, const std::string& what) {
+  return std::unexpected(refusal(code, "there are " + std::to_string(limit) + " " + what + " already",
+                                 "deregister those that are not needed"));
 }
 
 }  // namespace
@@ -56,13 +56,13 @@ Registry::Planned plan_external(const state::Store& store, const std::vector<Ins
 
   for (const auto& [service_id, added] : external.checks) {
     if (!by_id.contains(service_id))
-      return tl::unexpected(refusal(ErrorCode::refused, name + " has no service with the id " + service_id,
-                                    "register the service before or with its check"));
+      return std::unexpected(refusal(ErrorCode::refused, name + " has no service with the id " + service_id,
+                                     "register the service before or with its check"));
     if (const auto owner = place_of_external_check(store, node, added.check.id);
         owner && owner->id != service_id)
-      return tl::unexpected(refusal(ErrorCode::refused,
-                                    name + " has another check with the id " + added.check.id,
-                                    "give each check a CheckID of its own"));
+      return std::unexpected(refusal(ErrorCode::refused,
+                                     name + " has another check with the id " + added.check.id,
+                                     "give each check a CheckID of its own"));
     Instance& instance = by_id[service_id];
     // Without the time, a repeated registration writes nothing.
     Finding finding = added.finding.value_or(Finding());

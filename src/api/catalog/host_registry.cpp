@@ -20,7 +20,7 @@ bool has_many_services(const state::Store& store, NodeId node) {
 Registry::Done with_fingerprint(std::shared_ptr<const std::uint64_t> fingerprint,
                                 Registry::OnFingerprint done) {
   return [fingerprint = std::move(fingerprint), done = std::move(done)](const auto& is_alive) {
-    done(is_alive.map([&](bool lives) { return lives ? std::optional(*fingerprint) : std::nullopt; }));
+    done(is_alive.transform([&](bool lives) { return lives ? std::optional(*fingerprint) : std::nullopt; }));
   };
 }
 
@@ -30,9 +30,9 @@ void Registry::look_up_host(const std::string& name, const std::string& address,
                             const service::GrantPtr& grant, Done failed, OnHost use) {
   const NodeId node = external_id_of(name);
   auto go_on = [address, failed = std::move(failed), use = std::move(use)](const auto& host) {
-    if (!host) return failed(tl::unexpected(host.error()));
+    if (!host) return failed(std::unexpected(host.error()));
     if (auto taken = *host ? refuse_other_address(**host, address) : std::nullopt)
-      return failed(tl::unexpected(*std::move(taken)));
+      return failed(std::unexpected(*std::move(taken)));
     use(*host);
   };
   service_.store()->ask(
@@ -43,7 +43,7 @@ void Registry::look_up_host(const std::string& name, const std::string& address,
 
 void Registry::announce_host(HostState state, Cost size, const service::Actor& actor, OnFingerprint done) {
   if (auto denial = service::refuse(actor.grant, service::OfHost{state.name}))
-    return done(tl::unexpected(*std::move(denial)));
+    return done(std::unexpected(*std::move(denial)));
   const auto fingerprint = std::make_shared<std::uint64_t>();
   auto pass = [this, name = state.name, address = state.address,
                tell = noting_rival(state.name, state.address,
@@ -89,7 +89,7 @@ void Registry::store_host(std::vector<Instance> instances, const std::string& fo
     done(is_equal);
   };
   auto fall_back = [this, removals = std::make_shared<const Task>(std::move(in_full_store)),
-                    finish = std::move(finish)](const tl::expected<bool, ErrorAnswer>& is_equal) {
+                    finish = std::move(finish)](const std::expected<bool, ErrorAnswer>& is_equal) {
     if (is_equal || is_equal.error().code != ErrorCode::store_full) return finish(is_equal);
     change_until_equal(
         removals, [finish, is_equal](const auto& /*removed*/) { finish(is_equal); }, host_steps_max);
@@ -101,7 +101,7 @@ void Registry::change_until_equal(const std::shared_ptr<const Task>& task, Done 
                                   std::size_t steps_left) {
   if (steps_left == 0)
     return done(
-        tl::unexpected(refusal(ErrorCode::busy, "other clients keep changing this host", "try again soon")));
+        std::unexpected(refusal(ErrorCode::busy, "other clients keep changing this host", "try again soon")));
   auto go_on = [this, task, done = std::move(done), steps_left](const auto& has_changed) {
     if (!has_changed || !*has_changed) return done(has_changed);
     change_until_equal(task, done, steps_left - 1);
@@ -116,7 +116,7 @@ void Registry::revive_host(const Host& host, Done done) {
   if (rival != nullptr && rival->value == host.address)
     service_.store()->run(command::End{rival->holder}, service::own_work, [](const auto&) {});
   auto write = [this, host, done = std::move(done)](const auto& session) {
-    if (!session) return done(tl::unexpected(session.error()));
+    if (!session) return done(std::unexpected(session.error()));
     if (*session == host.session) return done(true);
     auto check = std::make_shared<const Check>(host_check(host.address));
     write_state({{}, host.id, {}}, std::move(check),
@@ -174,7 +174,7 @@ void Registry::end_bound_sessions(NodeId host, Done done) {
     return bound;
   };
   auto end = [this, host, done = std::move(done)](const auto& bound) {
-    if (!bound) return done(tl::unexpected(bound.error()));
+    if (!bound) return done(std::unexpected(bound.error()));
     if (bound->empty()) return done(true);
     struct Step {
       std::size_t in_flight = 0;
@@ -186,7 +186,7 @@ void Registry::end_bound_sessions(NodeId host, Done done) {
                             [this, host, done, step](const auto& outcome) {
                               if (!outcome) step->error = outcome.error();
                               if (--step->in_flight > 0) return;
-                              if (step->error) return done(tl::unexpected(*step->error));
+                              if (step->error) return done(std::unexpected(*step->error));
                               end_bound_sessions(host, done);
                             });
     }

@@ -63,10 +63,10 @@ class HostStep {
   std::size_t bytes_ = 0;
 };
 
-tl::unexpected<ErrorAnswer> catalog_is_full(std::size_t limit, const std::string& what) {
-  return tl::unexpected(refusal(ErrorCode::store_full,
-                                "the cluster has " + std::to_string(limit) + " " + what + " already",
-                                "deregister those that are not needed"));
+std::unexpected<ErrorAnswer> catalog_is_full(std::size_t limit, const std::string& what) {
+  return std::unexpected(refusal(ErrorCode::store_full,
+                                 "the cluster has " + std::to_string(limit) + " " + what + " already",
+                                 "deregister those that are not needed"));
 }
 
 // Only a renewal changes the finding of the host's check.
@@ -205,7 +205,7 @@ Registry::Planned plan_host(const state::Store& store, std::vector<Instance> fou
   const auto host = stored.contains("") ? host_in(stored[""]) : std::nullopt;
   const bool is_other = host && host->address != former_address;
   if (auto taken = is_other ? refuse_other_address(*host, record.service.address) : std::nullopt)
-    return tl::unexpected(*std::move(taken));
+    return std::unexpected(*std::move(taken));
   if (!stored.contains("") &&
       size_of(store, range_of_external_nodes()).records >= Registry::external_nodes_max)
     return catalog_is_full(Registry::external_nodes_max, "hosts and external nodes");

@@ -47,11 +47,11 @@ std::string resolved(transport::Url base, std::string reference) {
 
 }  // namespace
 
-tl::expected<transport::Url, std::string> http_target_in(std::string_view url) {
+std::expected<transport::Url, std::string> http_target_in(std::string_view url) {
   // A scheme may be written in capitals (RFC 3986, section 3.1).
   const std::size_t colon = std::min(url.find(':'), url.size());
   return transport::parse_url(ascii::lower_case(url.substr(0, colon)).append(url.substr(colon)))
-      .map_error(
+      .transform_error(
           [url](const std::string& why) { return "the URL " + std::string(url) + " of the check " + why; });
 }
 

@@ -3,16 +3,16 @@
 // Threads: no state.
 #pragma once
 
+#include <expected>
 #include <string>
 #include <string_view>
 
 #include "api/catalog/service.hpp"
-#include "base/expected.hpp"
 #include "transport/url.hpp"
 
 namespace bellwether::catalog {
 
-tl::expected<transport::Url, std::string> http_target_in(std::string_view url);
+std::expected<transport::Url, std::string> http_target_in(std::string_view url);
 
 // Returns why the check cannot run, or an empty text.
 std::string why_not_possible(const Check& check);

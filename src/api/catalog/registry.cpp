@@ -22,8 +22,8 @@ using service::Actor;
 using service::Deed;
 using service::own_work;
 
-tl::unexpected<ErrorAnswer> refused(ErrorCode code, std::string message, std::string hint) {
-  return tl::unexpected(refusal(code, std::move(message), std::move(hint)));
+std::unexpected<ErrorAnswer> refused(ErrorCode code, std::string message, std::string hint) {
+  return std::unexpected(refusal(code, std::move(message), std::move(hint)));
 }
 
 // Clients name a check by its id alone, so no two at one member have the same.
@@ -35,10 +35,10 @@ bool is_taken(const state::Store& store, const Instance& instance, const std::st
 
 // A check that `former` had already keeps its health. A new TTL check with a status comes with its session, or whoever watches
 // would see it critical until its first report (SV4).
-tl::expected<void, ErrorAnswer> put_checks(Instance& instance, const Instance& former,
-                                           const state::Store& store,
-                                           const std::vector<Registry::NewCheck>& checks, NodeId self,
-                                           std::vector<Session>& new_sessions) {
+std::expected<void, ErrorAnswer> put_checks(Instance& instance, const Instance& former,
+                                            const state::Store& store,
+                                            const std::vector<Registry::NewCheck>& checks, NodeId self,
+                                            std::vector<Session>& new_sessions) {
   for (const auto& [check, finding] : checks) {
     if (is_taken(store, instance, check.id))
       return refused(ErrorCode::refused, "another service has a check with the id " + check.id,
@@ -125,7 +125,7 @@ Registry::Planned plan_to_add(const state::Store& store, std::vector<Instance> w
     if (next.service.checks[i].source != Source::file) next.remove_check(i);
   }
   if (auto put = put_checks(next, former, store, checks, members.self, change.new_sessions); !put)
-    return tl::unexpected(put.error());
+    return std::unexpected(put.error());
   change.after.push_back(std::move(next));
   // This member has another instance with the id now, so it no longer stands for the one that it has received
   // before.
@@ -175,7 +175,7 @@ Registry::Planned plan_to_redefine(std::vector<Instance> found, NodeId self,
     const Instance& before = known.contains(service.id) ? *known.at(service.id) : rest;
     // The empty store lets a check move from one service to another.
     if (auto put = put_checks(next, before, state::Store(), checks, self, change.new_sessions); !put)
-      return tl::unexpected(put.error());
+      return std::unexpected(put.error());
     for (std::size_t i = 0; i < rest.states.size(); ++i) {
       if (!next.place_of_check(rest.service.checks[i].id))
         next.put_check(rest.service.checks[i], rest.states[i]);
@@ -266,7 +266,7 @@ void Registry::attempt(const std::shared_ptr<const Task>& task, Done done, int t
     std::shared_ptr<const Edit> edit;
     std::string audit = {};
   };
-  using Edited = tl::expected<Decision, ErrorAnswer>;
+  using Edited = std::expected<Decision, ErrorAnswer>;
   const service::GrantPtr& grant = task->permission == Permission::host ? own_work : task->actor.grant;
   auto size = [task, grant](const state::Store& store) {
     if (task->has_many_places && task->has_many_places(store)) return Cost{.records = services_max};
@@ -275,19 +275,19 @@ void Registry::attempt(const std::shared_ptr<const Task>& task, Done done, int t
   };
   auto look = [task, grant](const state::Store& store) -> Edited {
     const Planned planned = task->plan(store, instances_at(store, task->places(store)));
-    if (!planned) return tl::unexpected(planned.error());
+    if (!planned) return std::unexpected(planned.error());
     if (!*planned) return Decision();
-    if (auto denial = refuse_change(grant, store, **planned)) return tl::unexpected(*std::move(denial));
+    if (auto denial = refuse_change(grant, store, **planned)) return std::unexpected(*std::move(denial));
     return Decision{std::make_shared<const Edit>(**planned, store),
                     task->actor.grant ? describe(**planned) : ""};
   };
-  auto go_on = [this, task, done = std::move(done), tries](const tl::expected<Edited, ErrorAnswer>& seen) {
-    if (!seen || !*seen) return done(tl::unexpected(seen ? seen->error() : seen.error()));
+  auto go_on = [this, task, done = std::move(done), tries](const std::expected<Edited, ErrorAnswer>& seen) {
+    if (!seen || !*seen) return done(std::unexpected(seen ? seen->error() : seen.error()));
     const std::shared_ptr<const Edit>& edit = (*seen)->edit;
     if (!edit || !edit->changes_something()) return done(edit != nullptr);
     auto on_outcome = [this, task, done, tries, edit, what = (*seen)->audit](const auto& outcome) {
       service::audit_change(service_.audit_trail(), task->actor, service::audit_of(what, outcome));
-      if (!outcome) return done(tl::unexpected(outcome.error()));
+      if (!outcome) return done(std::unexpected(outcome.error()));
       // Each of these sessions would end by itself after its TTL, which may be a day.
       const auto end = [this](const SessionId& session) {
         service_.store()->run(command::End{session}, own_work, [](const auto&) {});
@@ -352,9 +352,9 @@ void Registry::add(Service service, std::vector<NewCheck> checks, Replaces repla
              (each.service.address != service.address || each.service.port != service.port);
     };
     if (!replaces.address && std::ranges::any_of(found, is_other)) {
-      return tl::unexpected(refusal(ErrorCode::id_in_use,
-                                    "an instance with another address or port has this id",
-                                    "Give each instance an id of its own"));
+      return std::unexpected(refusal(ErrorCode::id_in_use,
+                                     "an instance with another address or port has this id",
+                                     "Give each instance an id of its own"));
     }
     return plan_to_add(store, std::move(found), members, service, origin, checks, replaces.checks);
   };
@@ -409,7 +409,7 @@ void Registry::hand_over(const Place& place, std::set<NodeId> members, Done done
 void Registry::add_check(std::string service_id, NewCheck check, Cost size, const Actor& actor, Done done) {
   const bool is_of_member = service_id.empty();
   if (auto denial = is_of_member ? refuse_new_node_check(actor.grant, self()) : std::nullopt)
-    return done(tl::unexpected(*std::move(denial)));
+    return done(std::unexpected(*std::move(denial)));
   done = after_first_report(check, std::move(done));
   Places places =
       is_of_member ? just({{}, self(), {}}) : place_of_service(std::move(service_id), check.check.client);
@@ -424,7 +424,7 @@ void Registry::add_check(std::string service_id, NewCheck check, Cost size, cons
     if (!found.empty()) next = found.front();
     std::vector<Session> new_sessions;
     if (auto put = put_checks(next, Instance(next), store, checks, self, new_sessions); !put)
-      return tl::unexpected(put.error());
+      return std::unexpected(put.error());
     return Change{std::move(found), {std::move(next)}, std::move(new_sessions)};
   };
   change({actor, std::move(places), std::move(plan), size}, std::move(done));
@@ -489,7 +489,7 @@ void Registry::remove_node(NodeId node, const Actor& actor, Permission permissio
   // Each step checks all services of the node, so that a refused removal has removed nothing.
   const service::GrantPtr& grant = permission == Permission::host ? own_work : actor.grant;
   auto plan = [node, grant](const state::Store& store, std::vector<Instance> found) -> Planned {
-    if (auto denial = refuse_node(grant, store, node)) return tl::unexpected(*std::move(denial));
+    if (auto denial = refuse_node(grant, store, node)) return std::unexpected(*std::move(denial));
     return plan_to_remove(store, std::move(found));
   };
   Task task{.actor = actor, .places = places, .plan = plan, .permission = permission};
@@ -524,16 +524,16 @@ void Registry::report(const std::string& check_id, Finding finding, std::string_
     return reported;
   };
   auto go_on = [this, finding = std::move(finding), done = std::move(done)](const auto& seen) {
-    if (!seen) return done(tl::unexpected(seen.error()));
+    if (!seen) return done(std::unexpected(seen.error()));
     if (!*seen) return done(false);
     const Reported& known = **seen;
-    if (known.denial) return done(tl::unexpected(*known.denial));
+    if (known.denial) return done(std::unexpected(*known.denial));
     // A full store refuses the writes that restore the whole TTL. The shortened session (SV10) then keeps the status.
     if (!known.has_fitting_session && known.state.session != no_session &&
         known.state.finding.health == finding.health)
       service_.store()->renew(known.state.session, own_work, [](const auto&) {});
     auto write = [this, known, finding, done](const auto& session) {
-      if (!session) return done(tl::unexpected(session.error()));
+      if (!session) return done(std::unexpected(session.error()));
       if (*session == known.state.session && !is_news(known.state.finding, finding)) {
         unwritten_outputs_.note(known.place.member, known.check->id, known.state.finding, finding.output);
         return done(true);
@@ -552,7 +552,7 @@ void Registry::keep_session(const SessionId& session, std::uint64_t ttl_ms, OnSe
   if (session != no_session) {
     return service_.store()->renew(session, own_work,
                                    [this, session, ttl_ms, done = std::move(done)](const auto& lives) {
-                                     if (!lives) return done(tl::unexpected(lives.error()));
+                                     if (!lives) return done(std::unexpected(lives.error()));
                                      if (*lives) return done(session);
                                      keep_session(no_session, ttl_ms, done);
                                    });
@@ -560,7 +560,7 @@ void Registry::keep_session(const SessionId& session, std::uint64_t ttl_ms, OnSe
   const Session opened = session_of_check(ttl_ms, self());
   service_.store()->run(command::Open{opened}, own_work,
                         [id = opened.id, done = std::move(done)](const auto& outcome) {
-                          if (!outcome) return done(tl::unexpected(outcome.error()));
+                          if (!outcome) return done(std::unexpected(outcome.error()));
                           done(id);
                         });
 }

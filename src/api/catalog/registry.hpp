@@ -7,6 +7,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <expected>
 #include <functional>
 #include <map>
 #include <memory>
@@ -19,7 +20,6 @@
 #include "api/catalog/catalog.hpp"
 #include "api/catalog/edit.hpp"
 #include "api/catalog/unwritten_outputs.hpp"
-#include "base/expected.hpp"
 #include "service/service.hpp"
 #include "service/store_service.hpp"
 #include "service/token_audit.hpp"
@@ -68,11 +68,11 @@ class Registry {
   // This map has the ids of services, each with the ids of some of its checks.
   using CheckIds = std::map<std::string, std::vector<std::string>>;
   // Gets false if there is no such service or check.
-  using Done = std::function<void(const tl::expected<bool, ErrorAnswer>&)>;
+  using Done = std::function<void(const std::expected<bool, ErrorAnswer>&)>;
   // Gets the fingerprint of a living host (hosts.hpp), or nullopt if the host is unknown or critical.
-  using OnFingerprint = std::function<void(const tl::expected<std::optional<std::uint64_t>, ErrorAnswer>&)>;
+  using OnFingerprint = std::function<void(const std::expected<std::optional<std::uint64_t>, ErrorAnswer>&)>;
   // Has nullopt if what should be changed is not there.
-  using Planned = tl::expected<std::optional<Change>, ErrorAnswer>;
+  using Planned = std::expected<std::optional<Change>, ErrorAnswer>;
 
   // `service` outlives the registry, and its store is there when a function is called.
   explicit Registry(service::Service& service) : service_(service) {}
@@ -143,7 +143,7 @@ class Registry {
     std::function<bool(const state::Store&)> has_many_places = {};
     Permission permission = Permission::services;
   };
-  using OnSession = std::function<void(const tl::expected<SessionId, ErrorAnswer>&)>;
+  using OnSession = std::function<void(const std::expected<SessionId, ErrorAnswer>&)>;
 
   using OnHost = std::function<void(const std::optional<Host>&)>;
 

@@ -19,7 +19,7 @@ namespace bellwether::etcd {
 
 using Freshness = service::StoreService::Freshness;
 
-inline Answer refusal(Status status) { return tl::unexpected(std::move(status)); }
+inline Answer refusal(Status status) { return std::unexpected(std::move(status)); }
 
 template <typename Response>
 std::string header_alone(const Outcome& outcome, const Stamp& stamp) {

@@ -83,7 +83,7 @@ void Candidate::begin(std::optional<std::string_view> value) {
   store_.run(transaction, asker_.grant, std::move(done), asker_.reply->requester());
 }
 
-void Candidate::on_put(std::uint64_t tag, const tl::expected<Outcome, ErrorAnswer>& outcome) {
+void Candidate::on_put(std::uint64_t tag, const std::expected<Outcome, ErrorAnswer>& outcome) {
   if (!outcome && outcome.error().code != ErrorCode::unknown) return asker_.fail(status_of(outcome.error()));
   if (outcome && outcome->verdict != Outcome::Verdict::done) return asker_.fail(status_of(*outcome));
   claim_ = Withdrawal::Claim{.key = own_.key, .tag = tag};

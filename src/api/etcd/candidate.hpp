@@ -45,7 +45,7 @@ class Candidate : public std::enable_shared_from_this<Candidate> {
  private:
   struct Sight;
 
-  void on_put(std::uint64_t tag, const tl::expected<Outcome, ErrorAnswer>& outcome);
+  void on_put(std::uint64_t tag, const std::expected<Outcome, ErrorAnswer>& outcome);
   void look();
   void on_sight(Sight sight);
   void on_change();

@@ -62,7 +62,7 @@ std::size_t end_of_first(std::string_view text) {
 
 }  // namespace
 
-tl::expected<std::string, Status> message_of(std::string_view json, std::string_view type) {
+std::expected<std::string, Status> message_of(std::string_view json, std::string_view type) {
   if (std::ranges::all_of(json, is_blank)) return std::string();  // a message without fields
   util::JsonParseOptions options;
   options.ignore_unknown_fields = true;
@@ -72,7 +72,7 @@ tl::expected<std::string, Status> message_of(std::string_view json, std::string_
   // Go's decoder of base64 passes over line breaks, which Python's encodebytes() makes. Protobuf's does not.
   const std::string joined = without_line_breaks(json);
   if (joined.size() < json.size()) return message_of(joined, type);
-  return tl::unexpected(Status{Code::invalid_argument, std::string(read.message())});
+  return std::unexpected(Status{Code::invalid_argument, std::string(read.message())});
 }
 
 std::string json_of(const std::string& message, std::string_view type) {
@@ -116,15 +116,15 @@ std::string LongJson::next() {
 }
 
 // Protobuf's parser bounds the depth by itself.
-tl::expected<std::vector<std::string>, Status> messages_of(std::string_view body, std::string_view type,
-                                                           bool is_stream) {
+std::expected<std::vector<std::string>, Status> messages_of(std::string_view body, std::string_view type,
+                                                            bool is_stream) {
   constexpr JsonBounds bounds{
       .values_max = 8 * 1024, .plain_bytes_max = 256 * 1024, .refuses_single_quotes = true};
-  if (excess_of(body, bounds) != JsonExcess::none) return tl::unexpected(Status(errors::too_large));
+  if (excess_of(body, bounds) != JsonExcess::none) return std::unexpected(Status(errors::too_large));
   std::vector<std::string> messages;
   for (const std::string_view text : is_stream ? split(body) : std::vector{body}) {
     auto message = message_of(text, type);
-    if (!message) return tl::unexpected(std::move(message.error()));
+    if (!message) return std::unexpected(std::move(message.error()));
     messages.push_back(*std::move(message));
   }
   return messages;

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstddef>
+#include <expected>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -12,12 +13,11 @@
 
 #include "api/etcd/errors.hpp"
 #include "base/cost.hpp"
-#include "base/expected.hpp"
 
 namespace bellwether::etcd {
 
 // `type` is the full name of the message. Errors: the text is no JSON of such a message. Unknown fields are passed over.
-tl::expected<std::string, Status> message_of(std::string_view json, std::string_view type);
+std::expected<std::string, Status> message_of(std::string_view json, std::string_view type);
 std::string json_of(const std::string& message, std::string_view type);
 
 // The same for a long message, which is written piece by piece, so that no more than a piece of its text is in memory.
@@ -40,8 +40,8 @@ class LongJson {
 
 // Returns the messages in the body of a request. Only that of a stream may have several. Errors: as message_of(), and a body
 // with more values than any request within etcd's limits has.
-tl::expected<std::vector<std::string>, Status> messages_of(std::string_view body, std::string_view type,
-                                                           bool is_stream);
+std::expected<std::vector<std::string>, Status> messages_of(std::string_view body, std::string_view type,
+                                                            bool is_stream);
 Cost cost_of_reading_json(std::string_view body);
 
 // The body of a request can have several messages, one behind another. Returns the text of each; the last one may be no JSON.

@@ -89,7 +89,7 @@ void JsonCall::begin(grpc::Service& service, const http::Request& request) {
                      requester());
 }
 
-void JsonCall::on_read(tl::expected<std::vector<std::string>, Status> messages) {
+void JsonCall::on_read(std::expected<std::vector<std::string>, Status> messages) {
   if (!messages) return finish(std::move(messages.error()));
   std::ranges::move(*messages, std::back_inserter(messages_));
   is_read_ = true;

@@ -51,7 +51,7 @@ class JsonCall : public grpc::Call, public http::Pieces, public std::enable_shar
 
  private:
   service::Requester requester();
-  void on_read(tl::expected<std::vector<std::string>, Status> messages);
+  void on_read(std::expected<std::vector<std::string>, Status> messages);
   void deliver();
   void write();
   void write_aside();

@@ -87,11 +87,11 @@ void KvCalls::delete_range(const Ptr<etcdserverpb::DeleteRangeRequest>& request,
 // The cheap checks come first, so that a request without the right to run costs the node next to nothing.
 void KvCalls::txn(const Ptr<etcdserverpb::TxnRequest>& request, const Asker& asker) {
   if (auto refused = check_size(*request)) return asker.fail(*std::move(refused));
-  using Made = tl::expected<Ptr<command::Command>, Status>;
+  using Made = std::expected<Ptr<command::Command>, Status>;
   auto make = [request, grant = asker.grant]() -> Made {
     auto command = std::make_shared<const command::Command>(command_of(*request));
-    if (const auto why = service::refuse_command(grant, *command)) return tl::unexpected(status_of(*why));
-    if (auto refused = check(*request)) return tl::unexpected(*std::move(refused));
+    if (const auto why = service::refuse_command(grant, *command)) return std::unexpected(status_of(*why));
+    if (auto refused = check(*request)) return std::unexpected(*std::move(refused));
     return command;
   };
   auto go_on = [this, request, asker](const Made& command) {

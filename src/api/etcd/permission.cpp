@@ -48,8 +48,8 @@ std::optional<Identity> Permission::identify(grpc::Call& call, access::Right rig
     return Identity(nullptr);
   }
   if (request.client.standing.kind == Standing::Kind::plain) {
-    return Identity(tl::unexpect, Status{Code::permission_denied,
-                                         "etcdserver: permission denied: this cluster requires TLS"});
+    return Identity(std::unexpect, Status{Code::permission_denied,
+                                          "etcdserver: permission denied: this cluster requires TLS"});
   }
   if (right == access::Right::none) return Identity(nullptr);
   const auto grant = access::authenticate_at_once(*keyring_, token_of(request.metadata), wall_clock_ms());
@@ -67,7 +67,7 @@ Identity Permission::identity_of(grpc::Call& call, const access::Authenticated& 
     return *grant;
   }
   const std::string_view token = token_of(call.request().metadata);
-  return tl::unexpected(
+  return std::unexpected(
       refuse_token(call, token, grant.error(), token.empty() ? errors::no_user : errors::invalid_token));
 }
 
@@ -76,11 +76,11 @@ Identity Permission::judge(grpc::Call& call, Identity identity, const Need& need
   const GrantPtr& grant = *identity;
   if (const auto denial = service::refuse(grant, need.right)) {
     audit_denial(node_.audit_trail(), call, grant, denial->message);
-    return tl::unexpected(Status(errors::permission_denied));
+    return std::unexpected(Status(errors::permission_denied));
   }
   if (!keyring_->knows_revoked()) {  // for a moment after its start
     node_.learn_revoked([](const Packet&) {});
-    return tl::unexpected(Status(need.not_ready));
+    return std::unexpected(Status(need.not_ready));
   }
   if (const auto ends_ms = grant->ends_ms()) {
     call.finish_at(grpc::Request::Clock::now() + service::time_until_expiry(*ends_ms),

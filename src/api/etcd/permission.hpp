@@ -4,6 +4,7 @@
 // Threads: the I/O thread.
 #pragma once
 
+#include <expected>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -15,13 +16,12 @@
 #include "api/etcd/reply.hpp"
 #include "api/grpc/call.hpp"
 #include "api/http/exposure_log.hpp"
-#include "base/expected.hpp"
 #include "service/service.hpp"
 
 namespace bellwether::etcd {
 
 // The grant of whoever calls, or why the call is refused. The grant is null if the call needs none.
-using Identity = tl::expected<GrantPtr, Status>;
+using Identity = std::expected<GrantPtr, Status>;
 
 class Permission {
  public:

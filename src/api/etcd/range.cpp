@@ -189,7 +189,7 @@ Cost cost_of(const RangeRequest& request, const state::Store& store) {
 
 // Fields of a message that stand one behind the other are the message, however many writers they had.
 Answer answer(const RangeRequest& request, const state::Store& store, const Stamp& stamp) {
-  if (auto refused = check_revision(request.revision(), store)) return tl::unexpected(*std::move(refused));
+  if (auto refused = check_revision(request.revision(), store)) return std::unexpected(*std::move(refused));
   const Revision revision = revision_or_present(request.revision(), store);
   const KeyRange range = range_of(request.key(), request.range_end());
   const state::KeyTree keys = keys_for(request, range, store, revision);
@@ -204,7 +204,7 @@ Answer answer(const RangeRequest& request, const state::Store& store, const Stam
   if (first_too_many != records.end()) {
     // A client that reads page by page goes on behind the last key that it got. Any other one would miss the rest.
     if (request.limit() <= 0 || !keeps_order(request))
-      return tl::unexpected(Status(errors::answer_too_large));
+      return std::unexpected(Status(errors::answer_too_large));
     records.erase(first_too_many, records.end());
     end.set_more(true);
   }

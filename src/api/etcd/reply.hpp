@@ -2,6 +2,7 @@
 // Threads: the I/O thread.
 #pragma once
 
+#include <expected>
 #include <functional>
 #include <memory>
 #include <string>
@@ -9,7 +10,6 @@
 
 #include "api/etcd/headers.hpp"
 #include "api/grpc/call.hpp"
-#include "base/expected.hpp"
 #include "service/client_addresses.hpp"
 #include "service/rights.hpp"
 #include "service/token_audit.hpp"
@@ -26,7 +26,7 @@ template <typename Message>
 using Ptr = std::shared_ptr<const Message>;  // a request, which has to be there until the store has answered
 
 // The bytes of a response, or the reason why there is none.
-using Answer = tl::expected<std::string, grpc::Status>;
+using Answer = std::expected<std::string, grpc::Status>;
 
 class Reply {
  public:

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstddef>
+#include <expected>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -12,20 +13,19 @@
 #include "api/etcd/errors.hpp"
 #include "api/etcd/reply.hpp"
 #include "api/grpc/call.hpp"
-#include "base/expected.hpp"
 #include "service/work_service.hpp"
 
 namespace bellwether::etcd {
 
 template <typename Request>
-using Parsed = tl::expected<Ptr<Request>, Status>;
+using Parsed = std::expected<Ptr<Request>, Status>;
 
 template <typename Request>
 Parsed<Request> parse(std::string_view message) {
   constexpr std::size_t unknown_bytes_max = 64 * 1024;
   auto request = std::make_shared<Request>();
   if (!request->ParseFromArray(message.data(), static_cast<int>(message.size())))
-    return tl::unexpected(
+    return std::unexpected(
         Status{Code::internal, "the message is not a valid " + std::string(request->GetTypeName())});
   // The I/O thread would have to free the unknown fields one by one.
   if (message.size() > unknown_bytes_max) request->DiscardUnknownFields();

@@ -30,7 +30,7 @@ using access::Right;
 template <typename Request>
 Parsed<Request> parse_unary(std::string_view message) {
   if constexpr (std::is_same_v<Request, etcdserverpb::TxnRequest>) {
-    if (has_too_many_operations(message)) return tl::unexpected(Status(errors::too_many_operations));
+    if (has_too_many_operations(message)) return std::unexpected(Status(errors::too_many_operations));
   }
   return parse<Request>(message);
 }

@@ -117,7 +117,7 @@ Answer whole_answer(const TxnRequest& request, const Outcome& outcome, const Txn
                     const Stamp& stamp) {
   TxnResponse response;
   if (auto refused = Telling(outcome, keys).tell(request, outcome.holds, response))
-    return tl::unexpected(*std::move(refused));
+    return std::unexpected(*std::move(refused));
   stamp.fill(*response.mutable_header(), outcome.revision);
   return response.SerializeAsString();
 }
@@ -151,8 +151,8 @@ Cost cost_of_reading(const TxnRequest& request, const state::Store& store) {
 
 // The transaction runs on a copy of the keys, which costs nothing, to see which branches it takes.
 Answer answer(const TxnRequest& request, const state::Store& store, const Stamp& stamp) {
-  if (auto refused = check_revisions(request, store)) return tl::unexpected(*std::move(refused));
-  if (auto refused = check_cost(request, store.keys())) return tl::unexpected(*std::move(refused));
+  if (auto refused = check_revisions(request, store)) return std::unexpected(*std::move(refused));
+  if (auto refused = check_cost(request, store.keys())) return std::unexpected(*std::move(refused));
   state::KeyTree keys = store.keys();
   std::vector<state::Event> none;
   Outcome outcome =

@@ -70,9 +70,7 @@ service::Requester WatchStream::requester() const {
 
 template <typename Use>
 void WatchStream::with_store(Freshness freshness, Use use) {
-  // Where GCC 12 can inline this function, it wrongly warns of an uninitialized store.
-  service::StoreService::OnStore done = [this, life = std::weak_ptr(life_),
-                                         use = std::move(use)](const auto& store) {
+  auto done = [this, life = std::weak_ptr(life_), use = std::move(use)](const auto& store) {
     if (life.expired()) return;
     if (store) revision_ = std::max(revision_, store->revision());
     use(store);

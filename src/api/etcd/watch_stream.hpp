@@ -76,7 +76,7 @@ class WatchStream : public grpc::Handler {
   void set(Timer& timer, asio::steady_timer::duration time, void (WatchStream::*then)());
   static void drop_in_turns(const asio::any_io_executor& executor, std::shared_ptr<Watchers> watchers);
   service::Requester requester() const;
-  // Calls `use` with a tl::expected of a copy of the store, unless the stream is over by then.
+  // Calls `use` with a std::expected of a copy of the store, unless the stream is over by then.
   template <typename Use>
   void with_store(Freshness freshness, Use use);
   void count(std::size_t more, std::size_t fewer);

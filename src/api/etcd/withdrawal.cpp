@@ -78,7 +78,7 @@ void Withdrawal::count_versions(const KeyRecord& own) {
              });
 }
 
-void Withdrawal::on_outcome(const tl::expected<Outcome, ErrorAnswer>& outcome) {
+void Withdrawal::on_outcome(const std::expected<Outcome, ErrorAnswer>& outcome) {
   if (!outcome) return on_error(outcome.error().code);
   if (outcome->verdict == Outcome::Verdict::failed || !outcome->holds) attempt();
 }

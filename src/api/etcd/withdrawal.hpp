@@ -50,7 +50,7 @@ class Withdrawal : public std::enable_shared_from_this<Withdrawal> {
 
   void on_queue(const Queue& queue);
   void count_versions(const KeyRecord& own);
-  void on_outcome(const tl::expected<Outcome, ErrorAnswer>& outcome);
+  void on_outcome(const std::expected<Outcome, ErrorAnswer>& outcome);
   void on_error(ErrorCode code);
 
   service::StoreService& store_;

@@ -13,22 +13,22 @@ bool is_closed_by_peer(int descriptor) {
   return ::poll(&polled, 1, 0) > 0;
 }
 
-tl::unexpected<Response> stopping() {
-  return tl::unexpected(
+std::unexpected<Response> stopping() {
+  return std::unexpected(
       response_of(refuse(503, ErrorCode::leaving, "this member is stopping", "ask another one")));
 }
 
 }  // namespace
 
-tl::expected<service::ForwardedWrites::Ticket, Response> admit_forwarded(const Request& request,
-                                                                         int descriptor,
-                                                                         service::Service& service) {
+std::expected<service::ForwardedWrites::Ticket, Response> admit_forwarded(const Request& request,
+                                                                          int descriptor,
+                                                                          service::Service& service) {
   if (!request.has("bellwether-forwarded")) return nullptr;
   if (service.store() != nullptr && service.store()->is_ending()) return stopping();
   if (request.method == Method::get) return nullptr;
   // A member that was frozen finds requests that their agents have given up. Such a write would undo later ones.
   if (is_closed_by_peer(descriptor))
-    return tl::unexpected(response_of(refuse(503, ErrorCode::retry, "the agent has given this request up")));
+    return std::unexpected(response_of(refuse(503, ErrorCode::retry, "the agent has given this request up")));
   if (auto ticket = service.forwarded_writes().admit()) return ticket;
   return stopping();
 }

@@ -3,17 +3,18 @@
 // Threads: the I/O thread.
 #pragma once
 
+#include <expected>
+
 #include "api/http/request.hpp"
 #include "api/http/response.hpp"
-#include "base/expected.hpp"
 #include "service/service.hpp"
 
 namespace bellwether::http {
 
 // Returns a refusal if the request is forwarded, and either this member is about to stop or the agent has closed the
 // socket with this descriptor. Only a forwarded write gets a ticket, which the caller keeps until it has the response.
-tl::expected<service::ForwardedWrites::Ticket, Response> admit_forwarded(const Request& request,
-                                                                         int descriptor,
-                                                                         service::Service& service);
+std::expected<service::ForwardedWrites::Ticket, Response> admit_forwarded(const Request& request,
+                                                                          int descriptor,
+                                                                          service::Service& service);
 
 }  // namespace bellwether::http

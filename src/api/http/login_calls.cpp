@@ -44,7 +44,7 @@ Result<std::shared_ptr<Logins>> logins_for(const Request& request, const Exchang
 
 constexpr std::string_view login_hint = "send code, code_verifier and redirect_uri, or only refresh_token";
 
-tl::expected<Logins::TokenRequest, Refusal> read_token_request(const nlohmann::json& object) {
+std::expected<Logins::TokenRequest, Refusal> read_token_request(const nlohmann::json& object) {
   for (const auto& [name, value] : object.get_ref<const nlohmann::json::object_t&>()) {
     if (!value.is_string() || value.get_ref<const std::string&>().empty())
       return not_understood('"' + name + "\" is empty or not a string", login_hint);

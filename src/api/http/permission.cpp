@@ -120,7 +120,7 @@ std::optional<Refusal> Permission::judge_login() const {
 std::optional<Refusal> Permission::judge(std::string token, std::uint64_t now_ms,
                                          const access::Authenticated* verified) {
   if (token.empty())
-    return refuse_token(token, failure(std::errc::permission_denied, "this needs a token").value());
+    return refuse_token(token, failure(std::errc::permission_denied, "this needs a token").error());
   const std::optional<access::Authenticated> known =
       verified != nullptr ? *verified : access::authenticate_at_once(*keyring_, token, now_ms);
   if (!known) {
@@ -131,7 +131,7 @@ std::optional<Refusal> Permission::judge(std::string token, std::uint64_t now_ms
   const std::shared_ptr<const access::Grant>& grant = **known;
   // A key or a name may have been withdrawn before the request resumed. The listener has missed this connection then.
   if (const auto why = verified != nullptr ? why_login_is_over(*keyring_, *grant, now_ms) : std::nullopt)
-    return refuse_token(token, access::deferral(*why).value());
+    return refuse_token(token, access::deferral(*why).error());
   wrong_tokens_ = 0;
   if (std::exchange(grant_, grant) != grant) principal_ = transport::RecentLogins::Principal::of(*grant_);
   return std::nullopt;

@@ -29,7 +29,7 @@ struct TransactionalProducer {
   txn::Request request_to(txn::Request::Action action, const RequestContext& context) const;
 };
 
-using Transacted = tl::expected<service::TransactionResult, ErrorAnswer>;
+using Transacted = std::expected<service::TransactionResult, ErrorAnswer>;
 
 // Returns the message for TRANSACTIONAL_ID_AUTHORIZATION_FAILED, or nullopt if the client may use the id.
 std::optional<std::string> why_id_is_refused(const service::GrantPtr& grant, std::string_view id);

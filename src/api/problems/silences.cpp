@@ -61,7 +61,7 @@ service::Reply<command::Transaction> deletions_for(const service::SilenceChange&
   constexpr std::size_t deletions_max = 16;
   const std::string key = key_of(change);
   if (change.removes && store.keys().present(key) == nullptr)
-    return tl::unexpected(
+    return std::unexpected(
         refusal(ErrorCode::bad_packet, "there is no such silence", "bellwetherctl silence lists them"));
   command::Transaction deletions;
   if (change.removes) deletions.operations.emplace_back(command::Delete{one_key(key)});
@@ -76,15 +76,15 @@ service::Reply<command::Transaction> deletions_for(const service::SilenceChange&
     return true;
   });
   if (change.removes || others < silences_max) return deletions;
-  return tl::unexpected(refusal(ErrorCode::store_full,
-                                "a cluster may have " + std::to_string(silences_max) + " silences",
-                                "remove one"));
+  return std::unexpected(refusal(ErrorCode::store_full,
+                                 "a cluster may have " + std::to_string(silences_max) + " silences",
+                                 "remove one"));
 }
 
 service::Reply<Done> reply_to(const service::Reply<Outcome>& outcome) {
-  if (!outcome) return tl::unexpected(outcome.error());
+  if (!outcome) return std::unexpected(outcome.error());
   if (outcome->verdict == Outcome::Verdict::done) return Done{};
-  return tl::unexpected(refusal(ErrorCode::retry, "another client has changed the silences", "try again"));
+  return std::unexpected(refusal(ErrorCode::retry, "another client has changed the silences", "try again"));
 }
 
 }  // namespace
@@ -114,15 +114,16 @@ void change_silence(service::StoreService& store, service::SilenceChange change,
   if (kind && traits_of(*kind).subject == Subject::cluster && change.subject.empty())
     change.subject = whole_cluster;
   if (const std::string mistake = mistake_in(change); !mistake.empty())
-    return done(tl::unexpected(refusal(ErrorCode::bad_packet, mistake,
-                                       "bellwetherctl doctor --json shows each problem's kind and subject")));
+    return done(
+        std::unexpected(refusal(ErrorCode::bad_packet, mistake,
+                                "bellwetherctl doctor --json shows each problem's kind and subject")));
   const std::string value = std::to_string(change.for_ms == 0 ? 0 : now_ms + change.for_ms) + "\n" +
                             std::to_string(change.pause_ms) + "\n" + (grant ? grant->name() : "") + "\n" +
                             printable(change.reason);
   auto look = [change, now_ms](const state::Store& latest) { return deletions_for(change, latest, now_ms); };
   auto write = [&store, change, value, done = std::move(done)](const auto& deletions) {
-    if (!deletions) return done(tl::unexpected(deletions.error()));
-    if (!*deletions) return done(tl::unexpected(deletions->error()));
+    if (!deletions) return done(std::unexpected(deletions.error()));
+    if (!*deletions) return done(std::unexpected(deletions->error()));
     command::Transaction transaction = **deletions;
     const std::string key = key_of(change);
     if (!change.removes) transaction.operations.emplace_back(command::Put{key, value});

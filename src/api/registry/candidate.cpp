@@ -39,7 +39,7 @@ Checked<Candidate> candidate_of(const View& view, ParsedSchemas& schemas, const 
     if (version->is_deleted) candidate.deleted_reference = reference;
   }
   const auto imports = imports_of(view, schema);
-  if (!imports) return tl::unexpected(imports.error());
+  if (!imports) return std::unexpected(imports.error());
 
   const auto add_fingerprint = [&](std::string_view form) {
     candidate.fingerprint = fingerprint_of(view, schema.format, form, schema.references);

@@ -117,7 +117,7 @@ Checked<Comparer::Progress> Comparer::compare_next(const View& view, ParsedSchem
     VersionComparison comparison(view, schemas, verdicts, candidate, level, version);
     if (!comparison.is_known() && std::exchange(has_compared, true)) return Progress{.is_done = false};
     auto reasons = comparison.reasons();
-    if (!reasons) return tl::unexpected(reasons.error());
+    if (!reasons) return std::unexpected(reasons.error());
     if (!reasons->empty()) return Progress{.incompatibilities = *std::move(reasons)};
     passed_.insert(place, version.created);
   }

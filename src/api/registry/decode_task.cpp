@@ -103,7 +103,7 @@ class ValueList {
 
 Checked<Step> decode_values(const Job& job, std::string_view body, bool is_local) {
   const auto values = read_decode_request(body);
-  if (!values) return tl::unexpected(values.error());
+  if (!values) return std::unexpected(values.error());
   const auto is_missing = [&job](const std::string& value) {
     const auto id = id_of_value(value);
     return id && job.view.text_bytes(*id) == 0;

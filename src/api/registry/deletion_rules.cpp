@@ -73,7 +73,7 @@ class SubjectRemoval {
     std::vector<Version> versions = job.view.versions(subject_);
     if (doomed_.empty()) {
       if (auto removable = check_removable(job.view, subject_, versions); !removable)
-        return tl::unexpected(removable.error());
+        return std::unexpected(removable.error());
       for (const Version& version : versions) doomed_.push_back(version.number);
     }
     // A version that is registered between two transactions stays.
@@ -82,7 +82,7 @@ class SubjectRemoval {
     });
     if (versions.empty()) return Step{.response = json_of_numbers(doomed_)};
     if (auto writable = check_writable(job.view, subject_); !writable)
-      return tl::unexpected(writable.error());
+      return std::unexpected(writable.error());
     // The versions of one subject can refer to each other, so each goes only after its referrers.
     Checked<void> free;
     for (auto version = versions.rbegin(); version != versions.rend(); ++version) {
@@ -92,7 +92,7 @@ class SubjectRemoval {
       if (versions.size() == 1) step.response = json_of_numbers(doomed_);
       return step;
     }
-    return tl::unexpected(free.error());
+    return std::unexpected(free.error());
   }
 
  private:
@@ -115,9 +115,9 @@ Checked<Step> delete_version(const View& view, std::string_view subject, Version
     return reject(Code::version_is_deleted, name + " is soft-deleted already; permanent=true removes it");
   if (!version->is_deleted && permanent)
     return reject(Code::version_is_live, name + " is live; delete it without permanent=true first");
-  if (auto writable = check_writable(view, subject); !writable) return tl::unexpected(writable.error());
+  if (auto writable = check_writable(view, subject); !writable) return std::unexpected(writable.error());
   if (auto free = check_unreferenced(view, subject, *version, permanent); !free)
-    return tl::unexpected(free.error());
+    return std::unexpected(free.error());
   Step step =
       permanent ? removal_of(view, subject, *version) : Step{.edit = Edit(view), .audit = "deleted " + name};
   if (!permanent) step.edit.soft_delete(subject, *version);
@@ -132,13 +132,13 @@ Checked<Step> soft_delete_subject(const View& view, std::string_view subject) {
     return reject(Code::subject_is_deleted, "the subject " + in_quotes(subject) +
                                                 " is soft-deleted already; permanent=true removes it");
   }
-  if (auto writable = check_writable(view, subject); !writable) return tl::unexpected(writable.error());
+  if (auto writable = check_writable(view, subject); !writable) return std::unexpected(writable.error());
   Step step{.edit = Edit(view), .audit = "deleted the subject " + in_quotes(subject)};
   std::vector<VersionNumber> deleted;
   for (const Version& version : versions) {
     if (version.is_deleted) continue;
     if (auto free = check_unreferenced(view, subject, version, false, subject); !free)
-      return tl::unexpected(free.error());
+      return std::unexpected(free.error());
     step.edit.soft_delete(subject, version);
     deleted.push_back(version.number);
   }
@@ -153,7 +153,7 @@ Task removal_of_unused_ids() {
     // A transaction of this size is still applied on the I/O thread (CA1).
     constexpr std::size_t ids_per_transaction = 128;
     if (auto writable = check_writable(job.view, global_scope); !writable)
-      return tl::unexpected(writable.error());
+      return std::unexpected(writable.error());
     std::vector<SchemaId> unused;
     job.view.visit_ids_from(freed->empty() ? 0 : freed->back(), [&](SchemaId id) {
       if (job.view.text_bytes(id) == 0) unused.push_back(id);

@@ -66,7 +66,7 @@ Task formatting_task(const Route::Read& read, Call call) {
     auto response = read.look({asked, job.view, &job.schemas});
     if (response) return Step{.response = *std::move(response)};
     if (!job.is_latest) return Step{.needs_latest = true};
-    return tl::unexpected(std::move(response.error()));
+    return std::unexpected(std::move(response.error()));
   };
 }
 
@@ -75,7 +75,7 @@ Checked<Call> read_call(const Route& route, const http::Request& request, std::u
   Checked<Call> call = read_path(route, target.path);
   if (!call) return call;
   if (auto allowed = check_permission(request.grant, route.action, call->subject); !allowed)
-    return tl::unexpected(allowed.error());
+    return std::unexpected(allowed.error());
   call->parameters = read_parameters(target.query);
   if (call->parameters.format == TextFormat::unknown && route.has_text) {
     return reject(Code::bad_request, "format must be serialized for Protobuf, resolved for Avro, or absent");
@@ -111,7 +111,7 @@ Subscription FrontEnd::answer(const http::Request& request, asio::any_io_executo
   };
 
   Checked<Call> call = read_call(*route, request, store_bytes_max_);
-  if (!call) return respond(tl::unexpected(call.error())), nullptr;
+  if (!call) return respond(std::unexpected(call.error())), nullptr;
   if (const auto* constant = std::get_if<std::string_view>(&route->handler))
     return respond(std::string(*constant)), nullptr;
   if (service_.store() == nullptr)
@@ -139,7 +139,7 @@ Subscription FrontEnd::with_decoder(const std::string& topic,
     on_done(refusal(result.error().cause.value_or(ErrorCode::retry), result.error().message));
   };
   if (auto allowed = check_permission(grant, Action::read, {}); !allowed)
-    return respond(tl::unexpected(allowed.error())), nullptr;
+    return respond(std::unexpected(allowed.error())), nullptr;
   if (service_.store() == nullptr)
     return respond(reject_as(Code::unavailable, service::not_joined_yet())), nullptr;
   Task task = [topic, search = std::move(work)](const Job& job) -> Checked<Step> {
@@ -159,7 +159,7 @@ std::string FrontEnd::route_of(const http::Request& request) const {
 void FrontEnd::reword(const http::Request& request, http::Refusal& refusal) const {
   if (http::target_of(request).path == decode_path) return;
   refusal.type = registry_type;
-  refusal.body = json_of_rejection(reject_as(code_of_status(refusal.status), refusal.why).value());
+  refusal.body = json_of_rejection(reject_as(code_of_status(refusal.status), refusal.why).error());
 }
 
 }  // namespace bellwether::registry

@@ -18,21 +18,21 @@ Task task_of(Call call, Checked<Step> (*decide)(const View&, const Call&)) {
 // kafkajs sets a new subject's level after registering, so a producer may ask for the level that applies (SR14).
 Checked<Step> change_config(const View& view, const Call& call) {
   const auto change = read_config_request(call.body.text());
-  if (!change) return tl::unexpected(change.error());
+  if (!change) return std::unexpected(change.error());
   const auto allowed = check_permission(call.grant, Action::manage, call.subject);
   if (allowed) return set_config(view, call.subject, *change, call.store_bytes_max);
   if (!applies_already(view, call.subject, *change)) {
     Rejection refused = allowed.error();
     refused.message += ". A producer needs no further permission if it asks for the present config, " +
                        json_of_config(view.config(call.subject), "compatibility");
-    return tl::unexpected(std::move(refused));
+    return std::unexpected(std::move(refused));
   }
   return Step{.response = json_of_config(*change, "compatibility")};
 }
 
 Checked<Step> change_mode(const View& view, const Call& call) {
   const auto mode = read_mode_request(call.body.text());
-  if (!mode) return tl::unexpected(mode.error());
+  if (!mode) return std::unexpected(mode.error());
   return set_mode(view, call.subject, *mode, call.parameters.force, call.store_bytes_max);
 }
 
@@ -45,7 +45,7 @@ Task guid_task(Call call) {
     if (!id)
       return job.is_latest ? no_such_guid(text_of(asked.guid)) : Checked<Step>(Step{.needs_latest = true});
     asked.id = *id;
-    return show_id({asked, job.view, &job.schemas}).map([](std::string body) {
+    return show_id({asked, job.view, &job.schemas}).transform([](std::string body) {
       return Step{.response = std::move(body)};
     });
   };

@@ -45,9 +45,9 @@ struct ImportSearch {
 
 Checked<std::vector<StoredImport>> imports_of(const View& view, const SchemaText& schema) {
   ImportSearch search{view, schema.references};
-  if (auto added = search.add_all(schema.references); !added) return tl::unexpected(added.error());
+  if (auto added = search.add_all(schema.references); !added) return std::unexpected(added.error());
   if (auto fits = check_text_bytes(schema.text.size(), search.found); !fits)
-    return tl::unexpected(fits.error());
+    return std::unexpected(fits.error());
   return std::move(search.found);
 }
 

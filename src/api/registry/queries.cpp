@@ -27,7 +27,7 @@ Checked<std::string> write_schema_of(const Query& query, SchemaId id, const Writ
   const TextFormat format = query.call.parameters.format;
   if (!changes_text(format, *stored)) return write(ShownSchema{*stored});
   auto text = formatted_text(format, query.schemas->of_id(query.view, id));
-  if (!text) return tl::unexpected(text.error());
+  if (!text) return std::unexpected(text.error());
   return write(ShownSchema{*stored, *std::move(text)});
 }
 
@@ -105,7 +105,7 @@ Checked<std::string> list_schemas(const Query& query) {
 
 Checked<std::string> show_version(const Query& query) {
   const auto version = find_version(query, query.call.parameters.deleted);
-  if (!version) return tl::unexpected(version.error());
+  if (!version) return std::unexpected(version.error());
   return write_schema_of(query, version->id, [&](const ShownSchema& schema) {
     return json_of_version(query.call.subject, *version, schema);
   });
@@ -113,13 +113,13 @@ Checked<std::string> show_version(const Query& query) {
 
 Checked<std::string> show_text_of_version(const Query& query) {
   const auto version = find_version(query, query.call.parameters.deleted);
-  if (!version) return tl::unexpected(version.error());
+  if (!version) return std::unexpected(version.error());
   return write_schema_of(query, version->id, bare_text);
 }
 
 Checked<std::string> list_referrers(const Query& query) {
   const auto version = find_version(query, true);
-  if (!version) return tl::unexpected(version.error());
+  if (!version) return std::unexpected(version.error());
   Listing listing = listing_for(query);
   query.view.visit_referrers(query.call.subject, version->number, [&](SchemaId id) {
     if (!query.call.parameters.shows(!has_live_version(query.view, id))) return true;

@@ -102,16 +102,16 @@ Checked<Registration> decide_registration(const View& view, std::string_view sub
                                           std::uint64_t store_bytes_max) {
   const std::vector<Version> versions = view.versions(subject);
   if (auto allowed = check_mode_and_schema(view, subject, request, candidate); !allowed)
-    return tl::unexpected(allowed.error());
+    return std::unexpected(allowed.error());
   const auto chosen = choose_number(view, subject, versions, request);
-  if (!chosen) return tl::unexpected(chosen.error());
+  if (!chosen) return std::unexpected(chosen.error());
   const auto id = choose_id(view, versions, request, candidate);
-  if (!id) return tl::unexpected(id.error());
+  if (!id) return std::unexpected(id.error());
 
   Registration registration{.version = {.number = *chosen, .id = *id}, .edit = Edit(view)};
   registration.edit.add_version(view, subject, registration.version, candidate.fingerprint, candidate.schema);
   if (auto fits = check_store_size(view, registration.edit, store_bytes_max); !fits)
-    return tl::unexpected(fits.error());
+    return std::unexpected(fits.error());
   if (view.mode(subject) != Mode::importing)
     registration.must_fit = versions_to_compare(versions, *view.config(subject).level);
   return registration;

@@ -1,12 +1,12 @@
 // api/registry/rejection.hpp: why a call fails, with the error codes of Confluent's API.
 #pragma once
 
+#include <expected>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
 
-#include "base/expected.hpp"
 #include "base/printable.hpp"
 #include "protocol/error_code.hpp"
 
@@ -58,10 +58,11 @@ struct Rejection {
 };
 
 template <typename Value>
-using Checked = tl::expected<Value, Rejection>;
+using Checked = std::expected<Value, Rejection>;
 
-inline tl::unexpected<Rejection> reject(Code code, std::string message, std::optional<ErrorCode> cause = {}) {
-  return tl::unexpected(Rejection{code, std::move(message), cause});
+inline std::unexpected<Rejection> reject(Code code, std::string message,
+                                         std::optional<ErrorCode> cause = {}) {
+  return std::unexpected(Rejection{code, std::move(message), cause});
 }
 
 // Returns a client's text in quotes, for a message or an audit line.

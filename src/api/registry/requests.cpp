@@ -71,10 +71,10 @@ Checked<Reference> read_reference(const Json& item) {
                   "name must be a string of 1 to " + std::to_string(reference_name_bytes_max) + " bytes");
   }
   auto subject = read_subject(string_in(field_in(item, "subject")));
-  if (!subject) return tl::unexpected(subject.error());
+  if (!subject) return std::unexpected(subject.error());
   reference.subject = *std::move(subject);
   const auto version = read_number(item, "version", Code::invalid_schema);
-  if (!version) return tl::unexpected(version.error());
+  if (!version) return std::unexpected(version.error());
   reference.version = version->value_or(latest_version);
   return reference;
 }
@@ -179,7 +179,7 @@ Checked<VersionNumber> read_version(std::string_view text) {
 
 Checked<SchemaRequest> read_schema_request(std::string_view body) {
   const auto object = parse_object(body, Code::invalid_schema);
-  if (!object) return tl::unexpected(object.error());
+  if (!object) return std::unexpected(object.error());
   // A rule can demand encryption, so dropping it silently could expose data.
   for (const char* name : {"ruleSet", "metadata"}) {
     if (!is_blank(field_in(*object, name)))
@@ -192,17 +192,17 @@ Checked<SchemaRequest> read_schema_request(std::string_view body) {
   const auto format = is_blank(type) ? schema::Format::avro : format_named(string_in(type));
   if (!format) return reject(Code::invalid_schema, "schemaType must be AVRO, PROTOBUF or JSON");
   auto references = read_references(field_in(*object, "references"));
-  if (!references) return tl::unexpected(references.error());
+  if (!references) return std::unexpected(references.error());
   const auto id = read_number(*object, "id", Code::invalid_schema);
-  if (!id) return tl::unexpected(id.error());
+  if (!id) return std::unexpected(id.error());
   const auto version = read_number(*object, "version", Code::invalid_version);
-  if (!version) return tl::unexpected(version.error());
+  if (!version) return std::unexpected(version.error());
   return SchemaRequest{*format, std::string(text), *std::move(references), *id, *version};
 }
 
 Checked<Config> read_config_request(std::string_view body) {
   const auto object = parse_object(body, Code::invalid_config);
-  if (!object) return tl::unexpected(object.error());
+  if (!object) return std::unexpected(object.error());
   Config config;
   for (const auto& item : object->items()) {
     const Json& value = item.value();
@@ -226,14 +226,14 @@ Checked<Config> read_config_request(std::string_view body) {
 
 Checked<Mode> read_mode_request(std::string_view body) {
   const auto object = parse_object(body, Code::invalid_mode);
-  if (!object) return tl::unexpected(object.error());
+  if (!object) return std::unexpected(object.error());
   if (const auto mode = mode_named(string_in(field_in(*object, "mode")))) return *mode;
   return reject(Code::invalid_mode, "mode must be READWRITE, READONLY or IMPORT");
 }
 
 Checked<std::vector<std::string>> read_decode_request(std::string_view body) {
   const auto object = parse_object(body, Code::bad_request);
-  if (!object) return tl::unexpected(object.error());
+  if (!object) return std::unexpected(object.error());
   for (const auto& [name, value] : object->get_ref<const Json::object_t&>()) {
     if (const auto refusal = http::refuse_unknown_field(name, "values"))
       return reject_as(Code::bad_request, refusal->why);

@@ -77,23 +77,23 @@ std::string describe_version(std::string_view subject, VersionNumber at) {
   return "version " + std::to_string(at) + " of the subject " + in_quotes(subject);
 }
 
-tl::unexpected<Rejection> no_such_subject(std::string_view subject) {
+std::unexpected<Rejection> no_such_subject(std::string_view subject) {
   return reject(Code::no_subject, "the subject " + in_quotes(subject) + " was not found");
 }
 
-tl::unexpected<Rejection> no_such_version(std::string_view subject, VersionNumber at) {
+std::unexpected<Rejection> no_such_version(std::string_view subject, VersionNumber at) {
   return reject(Code::no_version, describe_version(subject, at) + " was not found");
 }
 
-tl::unexpected<Rejection> no_such_id(std::string_view id) {
+std::unexpected<Rejection> no_such_id(std::string_view id) {
   return reject(Code::no_schema, "the schema with the id " + in_quotes(id) + " was not found");
 }
 
-tl::unexpected<Rejection> no_such_guid(std::string_view guid) {
+std::unexpected<Rejection> no_such_guid(std::string_view guid) {
   return reject(Code::no_schema, "the schema with the GUID " + in_quotes(guid) + " was not found");
 }
 
-tl::unexpected<Rejection> reject_as(Code code, const ErrorAnswer& error) {
+std::unexpected<Rejection> reject_as(Code code, const ErrorAnswer& error) {
   return reject(code, error.hint.empty() ? error.message : error.message + "; " + error.hint, error.code);
 }
 

@@ -35,12 +35,12 @@ std::string json_of_mode(Mode mode);
 std::string json_of_rejection(const Rejection& rejection);
 
 std::string describe_version(std::string_view subject, VersionNumber at);
-tl::unexpected<Rejection> no_such_subject(std::string_view subject);
-tl::unexpected<Rejection> no_such_version(std::string_view subject, VersionNumber at);
-tl::unexpected<Rejection> no_such_id(std::string_view id);
-tl::unexpected<Rejection> no_such_guid(std::string_view guid);
+std::unexpected<Rejection> no_such_subject(std::string_view subject);
+std::unexpected<Rejection> no_such_version(std::string_view subject, VersionNumber at);
+std::unexpected<Rejection> no_such_id(std::string_view id);
+std::unexpected<Rejection> no_such_guid(std::string_view guid);
 // Translates an error of the node, with its hint.
-tl::unexpected<Rejection> reject_as(Code code, const ErrorAnswer& error);
+std::unexpected<Rejection> reject_as(Code code, const ErrorAnswer& error);
 
 // Builds one page of a JSON list.
 class Listing {

@@ -99,7 +99,7 @@ bool fits_pattern(std::string_view path, std::string_view pattern) {
 Checked<void> read_segment(Call& call, std::string_view name, std::string_view segment) {
   if (name == "{subject}") {
     auto subject = read_subject(percent_decoded(segment));
-    if (!subject) return tl::unexpected(subject.error());
+    if (!subject) return std::unexpected(subject.error());
     call.subject = *std::move(subject);
   } else if (name == "{guid}") {
     const auto guid = parse_guid(segment);
@@ -107,7 +107,7 @@ Checked<void> read_segment(Call& call, std::string_view name, std::string_view s
     call.guid = *guid;
   } else if (name == "{version}") {
     const auto version = read_version(segment);
-    if (!version) return tl::unexpected(version.error());
+    if (!version) return std::unexpected(version.error());
     call.version = *version;
   } else if (name == "{id}") {
     const auto id = parse_integer<SchemaId>(segment);
@@ -148,7 +148,7 @@ Checked<Call> read_path(const Route& route, std::string_view path) {
   Call call;
   for (std::string_view pattern = route.path; !pattern.empty();) {
     if (auto read = read_segment(call, take_segment(pattern), take_segment(path)); !read)
-      return tl::unexpected(read.error());
+      return std::unexpected(read.error());
   }
   return call;
 }

@@ -113,7 +113,7 @@ class Runner::Run : public std::enable_shared_from_this<Run> {
   }
 
   void on_step(Checked<Step> step) {
-    if (!step) return finish(tl::unexpected(std::move(step.error())));
+    if (!step) return finish(std::unexpected(std::move(step.error())));
     if (step->needs_latest) {
       freshness_ = Freshness::latest;
       return read();
@@ -158,7 +158,7 @@ class Runner::Run : public std::enable_shared_from_this<Run> {
   }
 
   // A write with an unknown outcome is not retried. If it is applied late, its guard still holds or makes it fail.
-  void after_write(const tl::expected<Outcome, ErrorAnswer>& outcome) {
+  void after_write(const std::expected<Outcome, ErrorAnswer>& outcome) {
     if (!outcome)
       return finish(reject_as(code_of_status(http::status_of(outcome.error().code)), outcome.error()));
     if (outcome->verdict != Outcome::Verdict::done) {

@@ -39,21 +39,21 @@ class SchemaTask {
   Checked<Step> operator()(const Job& job) {
     if (!request_) {
       auto read = read_schema_request(call_.body.text());
-      if (!read) return tl::unexpected(read.error());
+      if (!read) return std::unexpected(read.error());
       request_ = *std::move(read);
     }
     // Old messages name their Protobuf types by position, so the config must not reorder an imported schema.
     const bool by_config = !request_->id && job.view.config(call_.subject).normalize.value_or(false);
     const bool normalize = call_.parameters.normalize || by_config;
     const auto candidate = candidate_of(job.view, job.schemas, *request_, normalize);
-    if (!candidate) return tl::unexpected(candidate.error());
+    if (!candidate) return std::unexpected(candidate.error());
     return (this->*decide_)(job, *candidate);
   }
 
   Checked<Step> add_version(const Job& job, const Candidate& candidate) {
     if (request_->id) {
       if (auto allowed = check_permission(call_.grant, Action::operate); !allowed)
-        return tl::unexpected(allowed.error());
+        return std::unexpected(allowed.error());
     }
     // This comes before all checks, so that producers keep working in any mode and with an imported text (SR3, SR7).
     const std::vector<Version> meant = versions_meant_by(*request_, job.view.versions(call_.subject));
@@ -63,11 +63,11 @@ class SchemaTask {
     if (search.version) return respond_with(job, *search.version, candidate);
     auto registration =
         decide_registration(job.view, call_.subject, *request_, candidate, call_.store_bytes_max);
-    if (!registration) return tl::unexpected(registration.error());
+    if (!registration) return std::unexpected(registration.error());
     const Level level = *job.view.config(call_.subject).level;
     const auto progress =
         comparer_.compare_next(job.view, job.schemas, job.verdicts, candidate, level, registration->must_fit);
-    if (!progress) return tl::unexpected(progress.error());
+    if (!progress) return std::unexpected(progress.error());
     if (!progress->is_done) return Step();
     if (!progress->incompatibilities.empty()) {
       return reject(Code::incompatible, "the schema is incompatible with the subject " +
@@ -91,7 +91,7 @@ class SchemaTask {
     const auto search = finder_.find_next(job.view, job.schemas, candidate, versions);
     if (!search.is_done) return Step();
     if (search.version) return respond_with(job, *search.version, candidate);
-    if (candidate.violation) return tl::unexpected(check_valid(candidate).error());
+    if (candidate.violation) return std::unexpected(check_valid(candidate).error());
     return reject(Code::no_schema, "the schema was not found in the subject " + in_quotes(call_.subject));
   }
 
@@ -111,11 +111,11 @@ class SchemaTask {
 
  private:
   Checked<Step> check(const Job& job, const Candidate& candidate, const std::vector<Version>& versions) {
-    if (auto valid = check_valid(candidate); !valid) return tl::unexpected(valid.error());
+    if (auto valid = check_valid(candidate); !valid) return std::unexpected(valid.error());
     const Level level = *job.view.config(call_.subject).level;
     const auto progress =
         comparer_.compare_next(job.view, job.schemas, job.verdicts, candidate, level, versions);
-    if (!progress) return tl::unexpected(progress.error());
+    if (!progress) return std::unexpected(progress.error());
     if (!progress->is_done) return Step();
     const std::vector<std::string>& messages = progress->incompatibilities;
     std::string response = messages.empty() ? R"({"is_compatible":true)" : R"({"is_compatible":false)";
@@ -134,7 +134,7 @@ class SchemaTask {
     if (candidate.parsed && changes_text(format, shown.stored)) {
       auto text = formatted_text(
           format, stored && !is_descriptor ? job.schemas.of_id(job.view, version.id) : candidate.parsed);
-      if (!text) return tl::unexpected(text.error());
+      if (!text) return std::unexpected(text.error());
       shown.formatted = *std::move(text);
     }
     if (request_->id) shown.parse_error = candidate.parse_error;

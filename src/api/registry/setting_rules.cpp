@@ -24,7 +24,7 @@ bool has_live_versions(const View& view, std::string_view subject) {
 
 Checked<Step> if_it_fits(const View& view, Step step, std::uint64_t store_bytes_max) {
   if (auto fits = check_registry_size(view, step.edit, store_bytes_max); !fits)
-    return tl::unexpected(fits.error());
+    return std::unexpected(fits.error());
   return step;
 }
 
@@ -55,7 +55,7 @@ Checked<Step> set_config(const View& view, std::string_view subject, const Confi
                      .normalize = change.normalize ? change.normalize : before.normalize};
   Step step{.edit = Edit(view), .response = json_of_config(change, "compatibility")};
   if (after == before) return step;
-  if (auto writable = check_writable(view, subject); !writable) return tl::unexpected(writable.error());
+  if (auto writable = check_writable(view, subject); !writable) return std::unexpected(writable.error());
   step.edit.set_config(subject, after);
   step.audit = "changed the schema config of " + describe_scope(subject) + ": " + *step.response;
   return if_it_fits(view, std::move(step), store_bytes_max);
@@ -63,8 +63,8 @@ Checked<Step> set_config(const View& view, std::string_view subject, const Confi
 
 Checked<Step> delete_config(const View& view, std::string_view subject) {
   auto before = show_config(view, subject, false);
-  if (!before) return tl::unexpected(before.error());
-  if (auto writable = check_writable(view, subject); !writable) return tl::unexpected(writable.error());
+  if (!before) return std::unexpected(before.error());
+  if (auto writable = check_writable(view, subject); !writable) return std::unexpected(writable.error());
   Step step{.edit = Edit(view),
             .audit = "deleted the schema config of " + describe_scope(subject),
             .response = *std::move(before)};
@@ -93,7 +93,7 @@ Checked<Step> set_mode(const View& view, std::string_view subject, Mode mode, bo
 
 Checked<Step> delete_mode(const View& view, std::string_view subject) {
   auto before = show_mode(view, subject, false);
-  if (!before) return tl::unexpected(before.error());
+  if (!before) return std::unexpected(before.error());
   Step step{.edit = Edit(view),
             .audit = "deleted the schema mode of " + describe_scope(subject),
             .response = *std::move(before)};

@@ -35,7 +35,7 @@ std::string challenge_of(const std::string& verifier) {
 Result<void> take_authorities(const Options& options, SavedLogin& login) {
   if (!options.ca_file.empty()) {
     return settings::with_file(options.ca_file, [&login](std::string_view text) {
-      return settings::authorities_in_file(text).map([&](const auto&) { login.authorities = text; });
+      return settings::authorities_in_file(text).transform([&](const auto&) { login.authorities = text; });
     });
   }
   const std::vector<SavedLogin> former = logins_for(options.members);
@@ -51,7 +51,7 @@ Result<void> await_consent(const Options& options, SavedLogin& login) {
   using std::chrono::seconds;
   const std::string verifier = random_name() + random_name();
   const auto device = relay_to_provider(login, {{"code_challenge", challenge_of(verifier)}}, options.timeout);
-  if (!device) return tl::unexpected(device.error());
+  if (!device) return std::unexpected(device.error());
   const auto field = [&device](const char* name) { return printable(device->value(name, "")); };
   const std::string shortcut = field("verification_uri_complete");
   warn("to log in, open " + field("verification_uri") + " in any browser, and enter the code " +
@@ -66,7 +66,7 @@ Result<void> await_consent(const Options& options, SavedLogin& login) {
         options.timeout);
     if (!login.id_token.empty()) return {};
     if (!response && response.error().code == std::errc::permission_denied)
-      return tl::unexpected(response.error());
+      return std::unexpected(response.error());
     if (!response) warn(response.error().what + "; retrying");
     // The client has to poll more slowly after a failure, too (section 3.5).
     if (!response || response->value("pending", "") == "slow_down") interval += seconds(5);

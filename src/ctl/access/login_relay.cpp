@@ -97,7 +97,7 @@ Result<nlohmann::json> relay_to_provider(SavedLogin& login, nlohmann::json field
     if (response->status == 403) return failure(std::errc::permission_denied, message);
     why = {std::make_error_code(std::errc::io_error), *member + ": " + message};
   }
-  return tl::unexpected(why);
+  return std::unexpected(why);
 }
 
 }  // namespace bellwether::ctl

@@ -20,7 +20,7 @@ constexpr std::chrono::seconds refusal_retried_after{30};
 // Another command may have refreshed the login while this one waited for the lock.
 Result<SavedLogin> refreshed(const SavedLogin& known, std::chrono::milliseconds timeout) {
   const auto lock = lock_logins();
-  if (!lock) return tl::unexpected(lock.error());
+  if (!lock) return std::unexpected(lock.error());
   auto login = read_login(known.file);
   if (!login || login->name != known.name) return failure(std::errc::permission_denied, "it was logged out");
   if (!login->is_due(wall_clock_ms())) return *login;

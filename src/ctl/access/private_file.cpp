@@ -21,7 +21,7 @@ bool copy_owner_and_mode(const struct stat& model, int file) {
          (own.st_mode == model.st_mode || ::fchmod(file, model.st_mode & ALLPERMS) == 0);
 }
 
-tl::unexpected<Error> file_failure(const std::filesystem::path& path, std::string_view action) {
+std::unexpected<Error> file_failure(const std::filesystem::path& path, std::string_view action) {
   const std::error_code why(errno, std::generic_category());
   return failure(why, path.string() + " cannot be " + std::string(action) + ": " + why.message());
 }

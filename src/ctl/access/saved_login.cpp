@@ -28,8 +28,8 @@ std::filesystem::path logins_folder() {
   return folder.empty() ? folder : folder / "logins";
 }
 
-tl::unexpected<Error> unwritable(const std::filesystem::path& path,
-                                 std::error_code why = {errno, std::generic_category()}) {
+std::unexpected<Error> unwritable(const std::filesystem::path& path,
+                                  std::error_code why = {errno, std::generic_category()}) {
   return failure(std::errc::io_error, path.string() + " cannot be written: " + why.message());
 }
 
@@ -123,7 +123,7 @@ Result<void> save_login(const SavedLogin& login) {
   const std::string text = object.dump(2, ' ', false, nlohmann::json::error_handler_t::replace) + "\n";
   // The caller holds the lock of the logins, so only an interrupted command can have left this file.
   ::unlink(staging_path(login.file).c_str());
-  return replace_private_file(login.file, text).map_error([](Error error) {
+  return replace_private_file(login.file, text).transform_error([](Error error) {
     // To the callers, permission_denied would mean that the provider has refused the login.
     error.code = std::make_error_code(std::errc::io_error);
     return error;

@@ -46,7 +46,7 @@ std::string last_day_of(const nlohmann::json& token) {
 int explain(const std::string& path) {
   std::string token;
   const auto has_read = settings::with_file(path, [&token](std::string_view content) {
-    return settings::token_in_file(content).map([&token](std::string_view found) { token = found; });
+    return settings::token_in_file(content).transform([&token](std::string_view found) { token = found; });
   });
   if (!has_read) return not_done(has_read.error().what);
   if (access::is_jwt(token)) {
@@ -54,7 +54,7 @@ int explain(const std::string& path) {
     return claims ? print(*claims) : not_done(path + " holds a JWT whose claims cannot be read");
   }
   const auto text = access::grant_in(token);
-  const auto grant = text ? access::Grant::read(*text) : tl::unexpected(text.error());
+  const auto grant = text ? access::Grant::read(*text) : std::unexpected(text.error());
   if (!grant) return not_done(path + " holds no valid token");
   const std::string& rights = grant->rights();
   return print("the token of " + grant->name() +

@@ -148,13 +148,13 @@ class Run {
     const auto added = writer_.add_archived(chunk);
     if (!added && (added.error().code == std::errc::result_out_of_range ||
                    added.error().code == std::errc::protocol_error))
-      return tl::unexpected(added.error());
+      return std::unexpected(added.error());
     show_progress(upto);
-    return as_final(added).map([this] { return writer_.contents().position(); });
+    return as_final(added).transform([this] { return writer_.contents().position(); });
   }
 
   Result<void> add(const EntryRange& range, Index upto) {
-    return as_final(writer_.add(range.items)).map([&] { show_progress(upto); });
+    return as_final(writer_.add(range.items)).transform([&] { show_progress(upto); });
   }
 
   void show_progress(Index upto) {

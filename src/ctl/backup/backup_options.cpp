@@ -74,7 +74,7 @@ settings::Command define_check(Options& options) {
 
 settings::Command define_restore(Options& options) {
   const auto add_time = [&options](std::string_view text) -> Result<void> {
-    return settings::read_since(text, std::chrono::system_clock::now()).map([&](const ReadFrom& place) {
+    return settings::read_since(text, std::chrono::system_clock::now()).transform([&](const ReadFrom& place) {
       options.log_limit.time_ms = place.value;
     });
   };

@@ -19,14 +19,14 @@ constexpr int download_attempts = 8;
 Result<backup::Reader> BackupSource::open() {
   auto reader = bucket::is_url(options_.backup) ? open_bucket() : backup::Reader::open(options_.backup);
   if (!reader) return reader;
-  return check_end(*reader).map([&] { return *std::move(reader); });
+  return check_end(*reader).transform([&] { return *std::move(reader); });
 }
 
 Result<backup::Reader> BackupSource::open_bucket() {
-  if (auto unused = backup::check_unused(options_.directory); !unused) return tl::unexpected(unused.error());
+  if (auto unused = backup::check_unused(options_.directory); !unused) return std::unexpected(unused.error());
   const auto bucket =
       bucket::read_settings(options_.backup, options_.bucket_files, settings::environment_of_process());
-  if (!bucket) return tl::unexpected(bucket.error());
+  if (!bucket) return std::unexpected(bucket.error());
   if (bucket->role) bucket->role->skip_pauses();
   // The reader outlives this call, so the function owns its settings.
   const auto open_store = [where = *bucket, attempts = std::make_shared<int>(listing_attempts)] {
@@ -40,7 +40,7 @@ Result<backup::Reader> BackupSource::open_bucket() {
                              .is_for_new_cluster = !options_.directory.empty(),
                              .progress = [&line](double share) { line.show(share); }});
   }();
-  if (!retrieved) return tl::unexpected(retrieved.error());
+  if (!retrieved) return std::unexpected(retrieved.error());
   for (const std::string& warning : retrieved->warnings) warn(warning);
   removable_url_ = retrieved->removable_url;
   restore_options_ = retrieved->options;

@@ -71,7 +71,7 @@ Result<backup::Survey> check_with_progress(backup::Reader& reader, const std::st
 
 Result<std::string> check_and_list_topics(backup::Reader& reader, const std::string& path) {
   const auto survey = check_with_progress(reader, path);
-  if (!survey) return tl::unexpected(survey.error());
+  if (!survey) return std::unexpected(survey.error());
   // The first version has only `messages`, which show_backup() describes.
   return reader.contents().version == 1 ? "" : table_of_backed_up_topics(survey->state.logs(), survey->cut);
 }

@@ -16,7 +16,7 @@ constexpr std::size_t lost_series_max = 2;
 
 Result<VerifyBucketAnswer> poll_verification(const Options& options, const VerifyBucketAnswer& last) {
   const auto response = ask_the_leader(options, VerifyBucketRequest{last.term, last.ticket});
-  if (!response) return tl::unexpected(response.error());
+  if (!response) return std::unexpected(response.error());
   if (const auto* answer = std::get_if<VerifyBucketAnswer>(&*response)) return *answer;
   return failure(std::errc::protocol_error, "the member sent an unexpected response");
 }

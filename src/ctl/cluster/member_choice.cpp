@@ -24,7 +24,7 @@ Result<MemberStatus> choose_member(const std::vector<MemberStatus>& members, con
   std::string address;
   if (!id) {
     const auto read = settings::read_address(word, {.host = "127.0.0.1", .port = settings::usual_port});
-    if (!read) return tl::unexpected(read.error());
+    if (!read) return std::unexpected(read.error());
     address = to_string(*read);
   }
   for (const MemberStatus& member : members)

@@ -17,7 +17,7 @@ Result<Packet> ask_one(const std::string& address, Packet request, std::chrono::
 
 Result<StatusAnswer> status_of(const std::string& address, std::chrono::milliseconds within) {
   const auto answer = ask_one(address, StatusRequest(), within);
-  if (!answer) return tl::unexpected(answer.error());
+  if (!answer) return std::unexpected(answer.error());
   const auto* status = std::get_if<StatusAnswer>(&*answer);
   if (status == nullptr) return failure(std::errc::protocol_error, address + " is not a member yet");
   return *status;

@@ -24,7 +24,7 @@ Result<Json> ask_for_problems(const std::vector<std::string>& members, std::chro
                               const std::string& query = {}) {
   auto text = ask_http(members, timeout, {.target = "/v1/problems?" + query}, terms_about_logs())
                   .and_then(json_about_logs);
-  return text.map([](const std::string& json) { return Json::parse(json); });
+  return text.transform([](const std::string& json) { return Json::parse(json); });
 }
 
 // Adds the flags with which the command reaches the same cluster. `recover` and `vouch` work offline.

@@ -35,7 +35,7 @@ Result<StatusAnswer> ask_for_status(client::Members& members, std::chrono::milli
       return std::move(*answer);
     }
     failed = packet ? failure(std::errc::protocol_error, address + " sent an unexpected response")
-                    : tl::unexpected(packet.error());
+                    : std::unexpected(packet.error());
     members.doubt(address);
   }
   return failed;

@@ -30,7 +30,7 @@ struct PurgedMember {
 };
 
 Result<PurgeAnswer> purge_answer_in(const Result<Packet>& response) {
-  if (!response) return tl::unexpected(response.error());
+  if (!response) return std::unexpected(response.error());
   if (const auto* answer = std::get_if<PurgeAnswer>(&*response)) return *answer;
   return failure(std::errc::protocol_error, "the member sent an unexpected response");
 }

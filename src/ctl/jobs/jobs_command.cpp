@@ -49,7 +49,7 @@ std::string span_text(Span span) {
 
 // A list without entries may be answered by 404.
 Result<Json> asked(const Options& options, const client::HttpCall& call) {
-  return ask_store(options, call, {404}).map([](const client::HttpAnswer& answer) {
+  return ask_store(options, call, {404}).transform([](const client::HttpAnswer& answer) {
     return answer.status == 404 ? Json::array() : Json::parse(answer.body);
   });
 }
@@ -94,7 +94,7 @@ Result<void> read_jobs(const Options& options, Jobs& jobs) {
         reads.push_back({{"KV", {{"Verb", "get-tree"}, {"Key", job->first + std::string(behind)}}}});
     }
     const auto results = asked(options, {.method = "PUT", .target = "/v1/txn", .body = reads.dump()});
-    if (!results) return tl::unexpected(results.error());
+    if (!results) return std::unexpected(results.error());
     for (const Json& result : results->at("Results")) read_pair(result.at("KV"), jobs);
   }
   return {};

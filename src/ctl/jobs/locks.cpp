@@ -15,7 +15,7 @@ namespace {
 Result<nlohmann::json> ask_etcd(const Options& options, const std::string& path,
                                 const nlohmann::json& request) {
   return ask_store(options, {"POST", path, request.dump()}, {}, Retry::writes_too)
-      .map([](const auto& response) { return nlohmann::json::parse(response.body); });
+      .transform([](const auto& response) { return nlohmann::json::parse(response.body); });
 }
 
 // The list of leases has only the first keys of each. If the others are refused to this token, the first ones have to do.
@@ -52,7 +52,7 @@ Result<std::string> holding_lease(const Options& options, const std::string& nam
                                  {"sort_order", "ASCEND"},
                                  {"keys_only", true},
                                  {"limit", 1}};
-  return ask_etcd(options, "/v3/kv/range", oldest).map([](const nlohmann::json& found) {
+  return ask_etcd(options, "/v3/kv/range", oldest).transform([](const nlohmann::json& found) {
     if (!found.contains("kvs")) return std::string();
     const std::string key = from_base64(found.at("kvs").at(0).value("key", "")).value_or("");
     return printable(key.substr(key.rfind('/') + 1));
@@ -63,7 +63,7 @@ Result<std::string> holding_lease(const Options& options, const std::string& nam
 
 Result<std::vector<LockedKey>> read_locks(const Options& options, const std::string& prefix) {
   const auto answer = ask_store(options, {.target = "/v1/locks?limit=1000000"});
-  if (!answer) return tl::unexpected(answer.error());
+  if (!answer) return std::unexpected(answer.error());
   std::vector<LockedKey> locks;
   const nlohmann::json overview = nlohmann::json::parse(answer->body);
   for (const nlohmann::json& lock : overview.at("locks")) {
@@ -78,14 +78,14 @@ Result<std::vector<LockedKey>> read_locks(const Options& options, const std::str
 
 Result<std::vector<LockedKey>> read_etcd_locks(const Options& options, const std::string& prefix) {
   const auto response = ask_store(options, {.target = "/v1/leases?limit=1000000"});
-  if (!response) return tl::unexpected(response.error());
+  if (!response) return std::unexpected(response.error());
   std::vector<LockedKey> locks;
   const nlohmann::json overview = nlohmann::json::parse(response->body);
   for (const auto& [name, leases] : contenders_among(options, overview.at("leases"))) {
     if (!name.starts_with(prefix)) continue;
     const std::size_t waiting = leases.size() - 1;
     const auto lease = waiting == 0 ? Result<std::string>(leases.front()) : holding_lease(options, name);
-    if (!lease) return tl::unexpected(lease.error());
+    if (!lease) return std::unexpected(lease.error());
     const std::string queue = waiting == 0 ? "" : ", with " + std::to_string(waiting) + " waiting";
     if (!lease->empty())
       locks.push_back({.key = name, .holder = "an etcd client" + queue, .session = *lease});

@@ -22,7 +22,7 @@ std::optional<sys_seconds> seconds_in(const std::string& text) {
 // Returns an empty text if there is no such key.
 Result<std::string> get(const HeldKey& key, std::string_view behind) {
   const auto answer = key.ask({.target = key.path() + std::string(behind) + "?raw"});
-  if (!answer) return tl::unexpected(answer.error());
+  if (!answer) return std::unexpected(answer.error());
   if (answer->status == 404) return std::string();
   if (answer->status != 200) return failure(std::errc::resource_unavailable_try_again, answer->body);
   return answer->body;
@@ -30,7 +30,7 @@ Result<std::string> get(const HeldKey& key, std::string_view behind) {
 
 Result<void> put(const HeldKey& key, std::string_view behind, const std::string& value) {
   const auto answer = key.ask({.method = "PUT", .target = key.path() + std::string(behind), .body = value});
-  if (!answer) return tl::unexpected(answer.error());
+  if (!answer) return std::unexpected(answer.error());
   if (answer->status != 200) return failure(std::errc::resource_unavailable_try_again, answer->body);
   return {};
 }
@@ -39,9 +39,9 @@ Result<void> put(const HeldKey& key, std::string_view behind, const std::string&
 
 Result<JobMemory> read_memory(const HeldKey& key) {
   const auto record = get(key, JobRecord::last_run);
-  if (!record) return tl::unexpected(record.error());
+  if (!record) return std::unexpected(record.error());
   const auto last_success = get(key, JobRecord::last_success);
-  if (!last_success) return tl::unexpected(last_success.error());
+  if (!last_success) return std::unexpected(last_success.error());
   return JobMemory{.record = read_job_record(*record), .last_success = seconds_in(*last_success)};
 }
 

@@ -180,7 +180,7 @@ class Import {
       for (const std::size_t at : asked)
         operations.push_back({{"KV", {{"Verb", "get"}, {"Key", batch[at].key}}}});
       const auto answer = call("PUT", "/v1/txn", operations.dump());
-      if (!answer) return tl::unexpected(answer.error());
+      if (!answer) return std::unexpected(answer.error());
       const Json told = Json::parse(answer->body);
       if (answer->status == 200) {
         for (std::size_t i = 0; i < asked.size(); ++i)
@@ -196,7 +196,7 @@ class Import {
 
   Result<std::vector<Present>> read_by_etcd(const KeyLine& line) const {
     const auto answer = call("POST", "/v3/kv/range", Json{{"key", to_base64(line.key)}}.dump());
-    if (!answer) return tl::unexpected(answer.error());
+    if (!answer) return std::unexpected(answer.error());
     std::vector<Present> present(1);
     for (const Json& found : Json::parse(answer->body).value("kvs", Json::array())) {
       present[0].value = from_base64(found.value("value", "")).value_or("");
@@ -208,7 +208,7 @@ class Import {
   Result<std::vector<Present>> read_alone(const KeyLine& line) const {
     if (is_beyond_target(line)) return read_by_etcd(line);
     const auto answer = call("GET", path_of_key(line.key));
-    if (!answer) return tl::unexpected(answer.error());
+    if (!answer) return std::unexpected(answer.error());
     if (answer->status == 404) return std::vector<Present>(1);
     return std::vector<Present>{present_in(Json::parse(answer->body).at(0))};
   }
@@ -229,14 +229,14 @@ class Import {
                               {"Flags", line->flags},
                               {"Index", modified}}}});
     }
-    return call("PUT", "/v1/txn", operations.dump()).map([](const auto& answer) {
+    return call("PUT", "/v1/txn", operations.dump()).transform([](const auto& answer) {
       return answer.status == 200;
     });
   }
 
   Result<bool> write_alone(const KeyLine& line, std::uint64_t modified) const {
     const std::string query = "?cas=" + std::to_string(modified) + "&flags=" + std::to_string(line.flags);
-    return call("PUT", path_of_key(line.key) + query, line.value).map([](const auto& answer) {
+    return call("PUT", path_of_key(line.key) + query, line.value).transform([](const auto& answer) {
       return answer.body.starts_with("true");
     });
   }
@@ -251,7 +251,7 @@ class Import {
     const client::HttpCall request{"POST", compares ? "/v3/kv/txn" : "/v3/kv/put",
                                    (compares ? txn : put).dump()};
     return ask_store(options_, request, {}, compares ? Retry::writes_too : Retry::reads_only)
-        .map([&](const auto& answer) {
+        .transform([&](const auto& answer) {
           return !compares || Json::parse(answer.body).value("succeeded", false);
         });
   }

@@ -153,16 +153,17 @@ Result<KeyLine> read_key(const InputJson& object, std::string_view format) {
       : is_etcd
           ? check_fields(object, {"key", "value", "create_revision", "mod_revision", "version", "lease"})
           : check_fields(object, {"key", "value", "flags", "namespace", "partition"});
-  if (!known) return tl::unexpected(known.error());
+  if (!known) return std::unexpected(known.error());
   auto key =
       is_etcd ? required_bytes_in(object, nullptr, "key") : required_bytes_in(object, "key", "key_base64");
-  if (!key) return tl::unexpected(std::move(key.error()));
+  if (!key) return std::unexpected(std::move(key.error()));
   if (std::string why = why_no_key(*key); !why.empty()) return wrong(std::move(why));
   // etcd omits an empty value.
-  auto value =
-      is_own ? required_bytes_in(object, "value", "base64")
-             : bytes_in(object, nullptr, "value").map([](const auto& bytes) { return bytes.value_or(""); });
-  if (!value) return tl::unexpected(std::move(value.error()));
+  auto value = is_own ? required_bytes_in(object, "value", "base64")
+                      : bytes_in(object, nullptr, "value").transform([](const auto& bytes) {
+                          return bytes.value_or("");
+                        });
+  if (!value) return std::unexpected(std::move(value.error()));
   if (value->size() > etcd_request_bytes_max)
     return wrong("the value of " + printable(*key) + " has more than 1.5 MiB");
   const InputJson flags = object.value("flags", InputJson(0U));
@@ -185,9 +186,9 @@ Result<KeyFile> read_key_file(std::string_view text, std::string_view format) {
         R"(it has more levels or values than a list of keys like {"key":"app/limit","value":"5"}; messages need --topic NAME)");
   KeyFile file;
   const auto entries = entries_of(text, file);
-  if (!entries) return tl::unexpected(entries.error());
+  if (!entries) return std::unexpected(entries.error());
   const auto chosen = format.empty() ? recognize_format(*entries, file.warnings) : format;
-  if (!chosen) return tl::unexpected(chosen.error());
+  if (!chosen) return std::unexpected(chosen.error());
   std::map<std::string, std::string_view> place_of_key;
   for (const KeyEntry& entry : *entries) {
     auto read = read_key(entry.object, *chosen);

@@ -16,7 +16,7 @@ constexpr Revision revision_margin = 1'000'000;
 // An empty transaction of etcd's shows the revision to every token that may write keys.
 Result<Revision> revision_of_store(const Options& options) {
   return ask_store(options, {"POST", "/v3/kv/txn", "{}"}, {}, Retry::writes_too)
-      .map([](const client::MemberResponse& response) -> Revision {
+      .transform([](const client::MemberResponse& response) -> Revision {
         return std::stoull(
             nlohmann::json::parse(response.body).at("header").at("revision").get<std::string>());
       });
@@ -27,7 +27,7 @@ Result<Revision> revision_of_store(const Options& options) {
 Result<void> skip_revisions_of(const KeyFile& file, const Options& options) {
   if (file.revision == 0) return {};
   const Result<Revision> present = revision_of_store(options);
-  if (!present) return tl::unexpected(present.error());
+  if (!present) return std::unexpected(present.error());
   if (*present >= file.revision) return {};
   const std::string to = std::to_string(std::max(file.revision, file.revision + revision_margin));
   const std::string move = "move to revision " + to + ", beyond etcd's " + std::to_string(file.revision);

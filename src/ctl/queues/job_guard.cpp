@@ -17,7 +17,7 @@
 namespace bellwether::ctl {
 namespace {
 
-tl::unexpected<Error> cannot_guard(int error) {
+std::unexpected<Error> cannot_guard(int error) {
   const std::error_code code(error, std::generic_category());
   return failure(code, "cannot start the process that guards the jobs: " + code.message());
 }

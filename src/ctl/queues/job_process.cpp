@@ -21,7 +21,7 @@
 namespace bellwether::ctl {
 namespace {
 
-tl::unexpected<Error> cannot_run(const std::string& name, int error) {
+std::unexpected<Error> cannot_run(const std::string& name, int error) {
   const std::error_code code(error, std::generic_category());
   return failure(code, printable(name) + " cannot be run: " + code.message());
 }

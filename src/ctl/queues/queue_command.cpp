@@ -69,7 +69,7 @@ class QueueSetup {
     if (!group_.is_object())
       return failure(std::errc::no_such_file_or_directory,
                      "there is no queue " + name_ + "; bellwetherctl queues lists them");
-    return put_configs({{delivery_paused_config, options_.pauses ? Json("true") : Json()}}).map([this] {
+    return put_configs({{delivery_paused_config, options_.pauses ? Json("true") : Json()}}).transform([this] {
       changes_ += (options_.pauses ? "paused the queue " : "resumed the queue ") + name_ + "\n";
     });
   }
@@ -83,7 +83,7 @@ class QueueSetup {
   Result<void> look_at_group() {
     const auto response = ask_http(options_.members, options_.timeout, {.target = path_}, terms_about_logs());
     const auto json = response.and_then(json_about_logs);
-    if (!json) return response && response->status == 404 ? Result<void>() : tl::unexpected(json.error());
+    if (!json) return response && response->status == 404 ? Result<void>() : std::unexpected(json.error());
     group_ = Json::parse(*json);
     if (is_share_group(group_)) return {};
     return failure(std::errc::file_exists, "there is a consumer group " + name_ +
@@ -103,7 +103,7 @@ class QueueSetup {
 
   Result<void> put_configs(const Json& edits) {
     const Json body = {{"configs", edits}};
-    return ask_for_json(options_, {"PUT", path_, body.dump()}).map([&](const Json& group) {
+    return ask_for_json(options_, {"PUT", path_, body.dump()}).transform([&](const Json& group) {
       configs_ = group.at("configs");
       const auto sets = [&](std::string_view name) {
         return edits.contains(name) && configs_.contains(name);
@@ -177,7 +177,7 @@ class QueueSetup {
   Result<void> add_configs() {
     if (auto read = put_configs(Json::object()); !read) return read;
     const auto token = ask_for_json(options_, {.target = "/v1/token"});
-    if (!token) return tl::unexpected(token.error());
+    if (!token) return std::unexpected(token.error());
     token_ = *token;
     Json edits = usual_configs();
     for (const auto& known : configs_.items()) edits.erase(known.key());
@@ -224,7 +224,7 @@ class QueueSetup {
       return failure(std::errc::invalid_argument,
                      "--timers cannot be used, because the group " + name_ +
                          " reads other topics; use bellwetherctl topic TOPIC --timers for each of them");
-    return enable_timers(options_, name_).map([this](const std::string& lines) {
+    return enable_timers(options_, name_).transform([this](const std::string& lines) {
       if (!lines.empty()) needed_level_ = replication::timers_level;
       changes_ += lines;
     });
@@ -238,7 +238,7 @@ class QueueSetup {
   Result<void> add_topic(const std::string& topic, std::optional<std::uint32_t> partitions,
                          bool takes_letters) {
     const auto found = ask_about_topic(options_, topic);
-    if (!found && found.error().code != no_such_topic) return tl::unexpected(found.error());
+    if (!found && found.error().code != no_such_topic) return std::unexpected(found.error());
     const Json configs = found ? Json::parse(found->json).value("configs", Json::object()) : Json::object();
     Json change = Json::object();
     if (!found || partitions.value_or(0) > found->partitions) change["partitions"] = partitions.value_or(1);
@@ -248,12 +248,12 @@ class QueueSetup {
     Result<std::string> obstacle;
     if ((!found || topic == name_ + ".dead") && !configs.contains(keep_unfinished_config)) {
       obstacle = put_keeping_jobs(topic, change);
-      if (!obstacle) return tl::unexpected(obstacle.error());
+      if (!obstacle) return std::unexpected(obstacle.error());
       if (obstacle->empty()) return changes_ += line, Result<void>();
     }
     if (!change.empty()) {
       if (const auto changed = ask_about_topic(options_, topic, change.dump()); !changed)
-        return tl::unexpected(changed.error());
+        return std::unexpected(changed.error());
       changes_ += line;
     }
     if (!obstacle->empty()) {
@@ -277,7 +277,7 @@ class QueueSetup {
         (status == 400 && json.error().what.find(keep_unfinished_config) != std::string::npos))
       return "once all members are upgraded";
     if (status == 403) return "with a token that may manage the topic";
-    return tl::unexpected(json.error());
+    return std::unexpected(json.error());
   }
 
   // With its starts the group counts the jobs that wait, and those that are lost, before any worker has run. A group
@@ -291,7 +291,7 @@ class QueueSetup {
       reset = {{"type", "share"}, {"since", std::to_string(settings.start_ago_ms) + "ms"}};
     }
     return ask_for_json(options_, {"PUT", path_ + "/" + name_, reset.dump()})
-        .map([this](const Json& /*moved*/) {
+        .transform([this](const Json& /*moved*/) {
           changes_ +=
               (group_.is_object() ? "added the topic to the share group " : "created the share group ") +
               name_ + "\n";

@@ -43,7 +43,7 @@ class RemoteCluster final : public redrive::Cluster {
     events.on_log_messages = [&page](const LogMessages& messages) { return page = messages, false; };
     asio::io_context io(1);
     client::Tail tail(client::Members(options_.members), terms, random_number(), events);
-    return complete(io, tail.run(options_.timeout)).map([&page](Offset /*next*/) { return page; });
+    return complete(io, tail.run(options_.timeout)).transform([&page](Offset /*next*/) { return page; });
   }
 
   Result<void> append(const redrive::Target& target, std::uint32_t partition,

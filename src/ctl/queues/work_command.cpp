@@ -152,7 +152,7 @@ class JobWorker {
                          {.until = WorkClock::now() + options_.timeout, .cancellation = preparing_});
     };
     const auto failure = co_await prepare_worker_group(call_member, group_, topics_);
-    if (failure && !is_stopping_) start_jobs(tl::unexpected(*failure));
+    if (failure && !is_stopping_) start_jobs(std::unexpected(*failure));
     for (bool is_first = true; !is_stopping_; is_first = false) {
       const auto running = static_cast<std::uint32_t>(runs_.size());
       if (running >= options_.parallel) {

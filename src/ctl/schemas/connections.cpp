@@ -70,7 +70,7 @@ class ClusterConnection {
                        failed.last->member + " has no schema registry; name a member with --clusterip");
       }
       if (failed.error.code == std::errc::operation_not_permitted || !pace.wait())
-        return tl::unexpected(failed.error);
+        return std::unexpected(failed.error);
     }
   }
 

@@ -25,16 +25,16 @@ std::string describe_leftover_mode(const std::string& subject) {
 Result<void> ImportMode::remove_leftover(const std::string& subject) {
   const auto mode = registry_.mode(subject);
   // A subject that the registry refuses has no mode. The refusal is reported with the subject's versions.
-  if (!mode && mode.error().code != item_refused) return tl::unexpected(mode.error());
+  if (!mode && mode.error().code != item_refused) return std::unexpected(mode.error());
   if (!mode || *mode != import_mode_name) return {};
   entered_ = Entered{subject, ""};
-  return leave().map([&] { remarks_.warnings.push_back(describe_leftover_mode(subject)); });
+  return leave().transform([&] { remarks_.warnings.push_back(describe_leftover_mode(subject)); });
 }
 
 Result<void> ImportMode::enter(const std::string& subject) {
   if (entered_ && entered_->subject == subject) return {};
   const auto former_mode = leave().and_then([&] { return registry_.mode(subject); });
-  if (!former_mode) return tl::unexpected(former_mode.error());
+  if (!former_mode) return std::unexpected(former_mode.error());
   // A request whose response is lost may have set the mode, so the subject is noted first.
   entered_ = Entered{subject, *former_mode};
   Result<void> set = registry_.set_mode(subject, import_mode_name);

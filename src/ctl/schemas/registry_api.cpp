@@ -109,7 +109,7 @@ std::string without_default_context(const std::string& subject) {
   return subject.starts_with(":.:") ? subject.substr(3) : subject;
 }
 
-tl::unexpected<Error> RegistryApi::unexpected_response(const client::HttpCall& request) const {
+std::unexpected<Error> RegistryApi::unexpected_response(const client::HttpCall& request) const {
   return failure(std::errc::protocol_error, name_ + " does not respond to " + request.method + " " +
                                                 request.target + " like a schema registry");
 }
@@ -117,8 +117,8 @@ tl::unexpected<Error> RegistryApi::unexpected_response(const client::HttpCall& r
 Result<RegistryJson> RegistryApi::ask(const client::HttpCall& request, IfMissing if_missing,
                                       bool* has_lone_surrogate) const {
   const auto response = call_(request);
-  if (!response) return tl::unexpected(response.error());
-  if (response->status == 404 && if_missing == IfMissing::null) return Result<RegistryJson>(tl::in_place);
+  if (!response) return std::unexpected(response.error());
+  if (response->status == 404 && if_missing == IfMissing::null) return Result<RegistryJson>(std::in_place);
   if (excess_of(response->body, response_bounds) != JsonExcess::none) return unexpected_response(request);
   const std::optional<std::string> escaped = escape_lone_surrogates(response->body);
   if (has_lone_surrogate != nullptr) *has_lone_surrogate = escaped.has_value();
@@ -130,7 +130,7 @@ Result<RegistryJson> RegistryApi::ask(const client::HttpCall& request, IfMissing
                                        " with bytes that are not UTF-8");
     }
     if (body.is_discarded() || body.is_null()) return unexpected_response(request);
-    return Result<RegistryJson>(tl::in_place, std::move(body));
+    return Result<RegistryJson>(std::in_place, std::move(body));
   }
   std::string what = name_ + " responds to " + request.method + " " +
                      request.target.substr(0, request.target.find('?')) + " with " +
@@ -149,7 +149,7 @@ Result<std::set<Item>> RegistryApi::list(const std::string& target, IfMissing if
     const client::HttpCall request{.target = target + "offset=" + std::to_string(offset) +
                                              "&limit=" + std::to_string(list_page_items)};
     const auto page = ask(request, if_missing);
-    if (!page) return tl::unexpected(page.error());
+    if (!page) return std::unexpected(page.error());
     if (!page->is_array() && !page->is_null()) return unexpected_response(request);
     const std::size_t known = items.size();
     for (const RegistryJson& listed : *page) {
@@ -180,7 +180,7 @@ Result<std::set<std::int32_t>> RegistryApi::version_numbers(const std::string& s
 Result<std::optional<SubjectVersion>> RegistryApi::ask_for_version(const client::HttpCall& request) const {
   bool has_lone_surrogate = false;
   const auto response = ask(request, IfMissing::null, &has_lone_surrogate);
-  if (!response) return tl::unexpected(response.error());
+  if (!response) return std::unexpected(response.error());
   if (response->is_null()) return std::nullopt;
   auto found = version_in(*response);
   if (!found) return unexpected_response(request);
@@ -196,7 +196,7 @@ Result<std::optional<SubjectVersion>> RegistryApi::any_version_with(std::int32_t
   const client::HttpCall request{.target =
                                      "/schemas/ids/" + std::to_string(id) + "/versions?deleted=true&limit=1"};
   const auto users = ask(request, IfMissing::null);
-  if (!users) return tl::unexpected(users.error());
+  if (!users) return std::unexpected(users.error());
   if (users->empty()) return std::nullopt;
   VersionKey key;
   if (!read_into(users->front(), key)) return unexpected_response(request);
@@ -212,7 +212,7 @@ Result<std::optional<SubjectVersion>> RegistryApi::look_up(const std::string& su
 Result<std::optional<RegisteredSchema>> RegistryApi::schema_with(std::int32_t id) const {
   const client::HttpCall request{.target = "/schemas/ids/" + std::to_string(id)};
   const auto response = ask(request, IfMissing::null);
-  if (!response) return tl::unexpected(response.error());
+  if (!response) return std::unexpected(response.error());
   if (response->is_null()) return std::nullopt;
   RegisteredSchema found;
   if (!read_into(*response, found)) return unexpected_response(request);
@@ -225,7 +225,7 @@ Result<std::string> RegistryApi::import_version(const SubjectVersion& added) con
   request["version"] = added.key.version;
   return ask({"POST", path_for("/subjects", added.key.subject) + "/versions", request.dump()},
              IfMissing::error)
-      .map([](const RegistryJson& response) {
+      .transform([](const RegistryJson& response) {
         std::string reason;
         read_into(field_of(response, "parseError"), reason);
         return printable(reason.substr(0, shown_message_bytes_max));
@@ -234,13 +234,13 @@ Result<std::string> RegistryApi::import_version(const SubjectVersion& added) con
 
 // The retry of a deletion finds nothing to delete, so a 404 is a success.
 Result<void> RegistryApi::soft_delete(const VersionKey& key) const {
-  return ask({"DELETE", path_for(key)}, IfMissing::null).map(discard_response);
+  return ask({"DELETE", path_for(key)}, IfMissing::null).transform(discard_response);
 }
 
 Result<RegistryConfig> RegistryApi::config(const std::string& subject) const {
   const client::HttpCall request{.target = path_for("/config", subject)};
   const auto response = ask(request, IfMissing::null);
-  if (!response) return tl::unexpected(response.error());
+  if (!response) return std::unexpected(response.error());
   if (!response->is_object() && !response->is_null()) return unexpected_response(request);
   RegistryConfig found;
   for (auto setting = response->begin(); setting != response->end(); ++setting) {
@@ -262,22 +262,24 @@ Result<void> RegistryApi::set_config(const std::string& subject, const RegistryC
   RegistryJson request = RegistryJson::object();
   if (!wanted.level.empty()) request["compatibility"] = wanted.level;
   if (wanted.normalize) request["normalize"] = *wanted.normalize;
-  return ask({"PUT", path_for("/config", subject), request.dump()}, IfMissing::error).map(discard_response);
+  return ask({"PUT", path_for("/config", subject), request.dump()}, IfMissing::error)
+      .transform(discard_response);
 }
 
 Result<std::string> RegistryApi::mode(const std::string& subject) const {
-  return ask({.target = path_for("/mode", subject)}, IfMissing::null).map([](const RegistryJson& response) {
-    std::string found;
-    read_into(field_of(response, "mode"), found);
-    return found;
-  });
+  return ask({.target = path_for("/mode", subject)}, IfMissing::null)
+      .transform([](const RegistryJson& response) {
+        std::string found;
+        read_into(field_of(response, "mode"), found);
+        return found;
+      });
 }
 
 Result<void> RegistryApi::set_mode(const std::string& subject, const std::string& wanted) const {
   const std::string path = path_for("/mode", subject);
-  if (wanted.empty()) return ask({"DELETE", path}, IfMissing::null).map(discard_response);
+  if (wanted.empty()) return ask({"DELETE", path}, IfMissing::null).transform(discard_response);
   return ask({"PUT", path + "?force=true", RegistryJson{{"mode", wanted}}.dump()}, IfMissing::error)
-      .map(discard_response);
+      .transform(discard_response);
 }
 
 }  // namespace bellwether::ctl

@@ -107,7 +107,7 @@ class RegistryApi {
   Result<std::optional<SubjectVersion>> ask_for_version(const client::HttpCall& request) const;
   template <typename Item>
   Result<std::set<Item>> list(const std::string& target, IfMissing if_missing) const;
-  tl::unexpected<Error> unexpected_response(const client::HttpCall& request) const;
+  std::unexpected<Error> unexpected_response(const client::HttpCall& request) const;
 
   std::string name_;
   RegistryCall call_;

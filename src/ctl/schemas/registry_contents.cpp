@@ -29,7 +29,7 @@ class ContentsReader {
 
   Result<RegistryContents> read(const CopyProgress& progress) {
     const auto subjects = source_.subjects();
-    if (!subjects) return tl::unexpected(subjects.error());
+    if (!subjects) return std::unexpected(subjects.error());
     Result<void> done = name_contexts(*subjects).and_then([this] { return read_config(""); });
     double finished = 0;
     for (auto subject = subjects->begin(); done && subject != subjects->end(); ++subject) {
@@ -44,7 +44,7 @@ class ContentsReader {
         done = remarks_.absorb_refusal(printable(name), read_subject(*subject));
       }
     }
-    if (!done) return tl::unexpected(done.error());
+    if (!done) return std::unexpected(done.error());
     resolve_references_to_latest();
     contents_.versions = with_references_first(std::move(contents_.versions));
     return std::move(contents_);
@@ -56,7 +56,7 @@ class ContentsReader {
     auto listed = source_.contexts();
     // A registry without contexts, or a gateway before it, may refuse the call.
     if (!listed && listed.error().code != std::errc::operation_not_permitted)
-      return tl::unexpected(listed.error());
+      return std::unexpected(listed.error());
     std::set<std::string> contexts = std::move(listed).value_or(std::set<std::string>());
     for (const std::string& subject : subjects) contexts.insert(context_of(subject));
     contexts.erase(".");
@@ -69,7 +69,7 @@ class ContentsReader {
   // These three functions take the name under which the source lists the subject.
   Result<void> read_config(const std::string& listed) {
     const std::string subject = without_default_context(listed);
-    return source_.config(listed).map([&](RegistryConfig config) {
+    return source_.config(listed).transform([&](RegistryConfig config) {
       const std::string owner = subject.empty() ? "the global config" : "the config of " + printable(subject);
       if (config.has_rule_set)
         remarks_.problems.push_back("the rule set in " + owner +
@@ -85,9 +85,9 @@ class ContentsReader {
     contents_.configs[subject] = {};
     // A version that is registered between the two calls must not look deleted, so the live ones are listed last.
     const auto all = source_.version_numbers(listed, RegistryApi::Deleted::included);
-    if (!all) return tl::unexpected(all.error());
+    if (!all) return std::unexpected(all.error());
     const auto live = source_.version_numbers(listed, RegistryApi::Deleted::hidden);
-    if (!live) return tl::unexpected(live.error());
+    if (!live) return std::unexpected(live.error());
     if (all->empty()) return failure(item_refused, "the source lists the subject, but none of its versions");
     if (!live->empty()) latest_[subject] = *live->rbegin();
     for (const std::int32_t number : *all) {
@@ -101,7 +101,7 @@ class ContentsReader {
 
   Result<void> read_version(const std::string& listed, const VersionKey& key, bool is_deleted) {
     auto found = source_.version({listed, key.version}, RegistryApi::Deleted::included);
-    if (!found) return tl::unexpected(found.error());
+    if (!found) return std::unexpected(found.error());
     if (!*found) return failure(item_refused, "the source lists it, but does not return it");
     SubjectVersion& version = **found;
     // Without its rules, a producer could send in plain text what it encrypts today (SR1).

@@ -85,7 +85,7 @@ class SchemaCopy {
   Result<void> copy_versions() {
     for (const SubjectVersion& version : contents_.versions) {
       Result<void> done = step(describe_version(version.key), [&] {
-        return copy_version(version).map([&] { copied_.insert(version.key); });
+        return copy_version(version).transform([&] { copied_.insert(version.key); });
       });
       if (!done) return done;
     }
@@ -100,9 +100,9 @@ class SchemaCopy {
                        "it references " + describe_version(reference.target) + ", which is not copied");
     }
     const auto present = destination_.version(version.key, Deleted::included);
-    if (!present) return tl::unexpected(present.error());
+    if (!present) return std::unexpected(present.error());
     if (*present) {
-      return check_equal(version, **present).map([&] {
+      return check_equal(version, **present).transform([&] {
         ++counts_.unchanged;
         unchanged_.push_back(&version);
         steps_ += run_ == CopyRun::into_cluster ? 1 : 0;
@@ -110,10 +110,10 @@ class SchemaCopy {
     }
     // The destination would refuse a conflict too, but only after its mode has been changed.
     const auto same_id = destination_.any_version_with(version.id);
-    if (!same_id) return tl::unexpected(same_id.error());
+    if (!same_id) return std::unexpected(same_id.error());
     return (*same_id ? check_equal(version, **same_id) : Result<void>()).and_then([&] {
       return write(version.key.subject, counts_.versions, [&] {
-        return import_and_verify(destination_, version).map([&](const std::string& reason) {
+        return import_and_verify(destination_, version).transform([&](const std::string& reason) {
           note_parse_error(version.key, reason);
         });
       });
@@ -127,7 +127,7 @@ class SchemaCopy {
                                        std::to_string(present.id));
     }
     const auto is_same = has_schema(destination_, present, version.schema);
-    if (!is_same || *is_same) return is_same.map([](bool) {});
+    if (!is_same || *is_same) return is_same.transform([](bool) {});
     return failure(item_refused, "the destination uses its id " + id + " for another schema, in " +
                                      describe_version(present.key));
   }
@@ -147,7 +147,7 @@ class SchemaCopy {
         if (reason || reason.error().code == item_refused ||
             reason.error().code == std::errc::operation_not_permitted)
           return {};
-        return tl::unexpected(reason.error());
+        return std::unexpected(reason.error());
       });
       if (!done) return done;
     }
@@ -167,12 +167,12 @@ class SchemaCopy {
 
   Result<void> copy_deletion(const VersionKey& key) {
     auto live = destination_.version(key, Deleted::hidden);
-    if (!live) return tl::unexpected(live.error());
+    if (!live) return std::unexpected(live.error());
     if (!*live) {
       // A dry run has not added the version that it would now delete.
       if (!is_dry_) return {};
       const auto present = destination_.version(key, Deleted::included);
-      if (!present || *present) return present.map([](const auto&) {});
+      if (!present || *present) return present.transform([](const auto&) {});
     }
     return write(key.subject, counts_.deletions, [&] { return destination_.soft_delete(key); });
   }
@@ -191,7 +191,7 @@ class SchemaCopy {
 
   Result<void> copy_global_config(const RegistryConfig& config) {
     const auto present = destination_.config("");
-    if (!present) return tl::unexpected(present.error());
+    if (!present) return std::unexpected(present.error());
     source_level_ = config.level;
     normalizes_by_default_ = present->normalize.value_or(false);
     RegistryConfig change;
@@ -199,7 +199,7 @@ class SchemaCopy {
     if (config.normalize != normalizes_by_default_) change.normalize = config.normalize;
     if (change.level.empty() && !change.normalize) return {};
     const auto is_shared = has_other_subjects();
-    if (!is_shared) return tl::unexpected(is_shared.error());
+    if (!is_shared) return std::unexpected(is_shared.error());
     if (*is_shared) {
       withheld_ = change;
       remarks_.warnings.push_back(
@@ -208,7 +208,7 @@ class SchemaCopy {
           describe_settings(change) + " in their own configs, and new subjects do not");
       return {};
     }
-    return write("", counts_.levels, [&] { return destination_.set_config("", change); }).map([&] {
+    return write("", counts_.levels, [&] { return destination_.set_config("", change); }).transform([&] {
       normalizes_by_default_ = change.normalize.value_or(normalizes_by_default_);
     });
   }
@@ -216,7 +216,7 @@ class SchemaCopy {
   Result<void> copy_config(const std::string& subject, RegistryConfig config) {
     if (!is_copied(subject)) return {};
     const auto present = destination_.config(subject);
-    if (!present) return tl::unexpected(present.error());
+    if (!present) return std::unexpected(present.error());
     if (config.level.empty()) config.level = level_to_inherit(subject, present->level);
     if (!config.normalize) config.normalize = withheld_.normalize;
     const bool has_level = config.level.empty() || config.level == present->level;
@@ -251,13 +251,13 @@ class SchemaCopy {
     };
     const auto subjects = destination_.subjects();
     if (!subjects)
-      return is_refusal(subjects.error()) ? Result<bool>(true) : tl::unexpected(subjects.error());
+      return is_refusal(subjects.error()) ? Result<bool>(true) : std::unexpected(subjects.error());
     for (const std::string& subject : *subjects) {
       if (!is_copied(without_default_context(subject))) return true;
     }
     const auto contexts = destination_.contexts();
     if (!contexts)
-      return is_refusal(contexts.error()) ? Result<bool>(false) : tl::unexpected(contexts.error());
+      return is_refusal(contexts.error()) ? Result<bool>(false) : std::unexpected(contexts.error());
     return contexts->size() > contexts->count(".");
   }
 

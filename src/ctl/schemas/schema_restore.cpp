@@ -34,7 +34,7 @@ class SchemaRestore {
       end = failure(std::errc::io_error, error.what());
     }
     const Result<void> left = mode_.leave();
-    return (end ? left : end).map([this] { return additions_.size(); });
+    return (end ? left : end).transform([this] { return additions_.size(); });
   }
 
  private:
@@ -72,7 +72,7 @@ class SchemaRestore {
       if (auto compared = compare_subject(version.key.subject, subject); !compared) return compared;
     }
     const auto slot = subject.numbers.contains(version.key.version) ? slot_of(version) : Slot::free;
-    if (!slot) return tl::unexpected(slot.error());
+    if (!slot) return std::unexpected(slot.error());
     slots_[version.key] = *slot;
     if (*slot == Slot::same_version) resolving_ids_.insert(version.id);
     return resolving_ids_.contains(version.id) ? Result<void>() : compare_id(version);
@@ -80,7 +80,7 @@ class SchemaRestore {
 
   Result<void> compare_subject(const std::string& name, Subject& subject) const {
     auto numbers = cluster_.version_numbers(name, Deleted::included);
-    if (!numbers) return tl::unexpected(numbers.error());
+    if (!numbers) return std::unexpected(numbers.error());
     subject.numbers = *std::move(numbers);
     const auto& ids = needed_.ids_by_number.at(name);
     subject.last_number =
@@ -89,7 +89,7 @@ class SchemaRestore {
     for (const auto& [number, id] : ids) {
       if (subject.has_diverged || !subject.numbers.contains(number)) continue;
       const auto present = cluster_.version({name, number}, Deleted::included);
-      if (!present) return tl::unexpected(present.error());
+      if (!present) return std::unexpected(present.error());
       subject.has_diverged = *present && (*present)->id != id;
     }
     return {};
@@ -97,9 +97,9 @@ class SchemaRestore {
 
   Result<Slot> slot_of(const NeededVersion& version) const {
     const auto present = cluster_.version(version.key, Deleted::included);
-    if (!present) return tl::unexpected(present.error());
+    if (!present) return std::unexpected(present.error());
     if (!*present) return Slot::free;
-    return has_schema(cluster_, **present, needed_.schemas.at(version.id)).map([&](bool is_same) {
+    return has_schema(cluster_, **present, needed_.schemas.at(version.id)).transform([&](bool is_same) {
       if (!is_same) return Slot::other_schema;
       return (*present)->id == version.id ? Slot::same_version : Slot::same_schema;
     });
@@ -108,12 +108,12 @@ class SchemaRestore {
   Result<void> compare_id(const NeededVersion& version) {
     const RegisteredSchema& schema = needed_.schemas.at(version.id);
     const auto present = cluster_.schema_with(version.id);
-    if (!present || !*present) return present.map([](const auto&) {});
+    if (!present || !*present) return present.transform([](const auto&) {});
     if (**present != schema) {
       const auto user = cluster_.any_version_with(version.id);
-      if (!user) return tl::unexpected(user.error());
+      if (!user) return std::unexpected(user.error());
       const auto is_same = *user ? has_schema(cluster_, **user, schema) : false;
-      if (!is_same) return tl::unexpected(is_same.error());
+      if (!is_same) return std::unexpected(is_same.error());
       if (!*is_same) {
         return failure(std::errc::file_exists,
                        describe_version(version.key) + " has the id " + std::to_string(version.id) +
@@ -171,7 +171,7 @@ class SchemaRestore {
       auto mode = cluster_.mode(subject);
       const bool is_global = mode && mode->empty();
       if (is_global) mode = cluster_.mode("");
-      if (!mode) return tl::unexpected(mode.error());
+      if (!mode) return std::unexpected(mode.error());
       if (*mode != "READONLY") continue;
       return failure(std::errc::read_only_file_system,
                      (is_global ? "the registry" : "the subject " + printable(subject)) +
@@ -186,7 +186,7 @@ class SchemaRestore {
   Result<void> remove_leftover_modes() {
     for (const auto& [subject, known] : subjects_) {
       const auto mode = cluster_.mode(subject);
-      if (!mode) return tl::unexpected(mode.error());
+      if (!mode) return std::unexpected(mode.error());
       if (*mode != "IMPORT") continue;
       const Result<void> removed =
           finish_deletions(subject).and_then([&] { return cluster_.set_mode(subject, ""); });

@@ -40,7 +40,7 @@ Result<DecodedValue> ValueDecoder::next() {
   if (!has_schema_id(values_[index])) return DecodedValue();
   if (!is_sent_for_decoding(values_[index])) return DecodedValue{.error = "it is longer than 2 MiB"};
   if (results_.empty()) {
-    if (const Result<void> decoded = decode_batch(index); !decoded) return tl::unexpected(decoded.error());
+    if (const Result<void> decoded = decode_batch(index); !decoded) return std::unexpected(decoded.error());
   }
   DecodedValue result = std::move(results_.front());
   results_.pop_front();
@@ -58,7 +58,7 @@ Result<void> ValueDecoder::decode_batch(std::size_t first) {
     list.append(count++ == 0 ? "\"" : ",\"").append(to_base64(values_[index])).append("\"");
   }
   const auto response = call_({"POST", "/v1/decode", "{\"values\":[" + list + "]}"});
-  if (!response) return tl::unexpected(response.error());
+  if (!response) return std::unexpected(response.error());
   const bool is_bounded = excess_of(response->body, {.depth_max = 8}) == JsonExcess::none;
   const auto body = nlohmann::json::parse(is_bounded ? std::string_view(response->body) : "", nullptr, false);
   if (response->status != 200) {

@@ -6,7 +6,7 @@ Result<bool> has_schema(const RegistryApi& registry, const SubjectVersion& prese
                         const RegisteredSchema& schema) {
   if (present.schema == schema) return true;
   const auto found = registry.look_up(present.key.subject, schema);
-  if (!found && found.error().code != item_refused) return tl::unexpected(found.error());
+  if (!found && found.error().code != item_refused) return std::unexpected(found.error());
   // A subject may have one schema under several ids, and the look-up returns only one of them.
   return found && *found && ((*found)->id == present.id || (*found)->schema == present.schema);
 }
@@ -16,7 +16,7 @@ Result<std::string> import_and_verify(const RegistryApi& registry, const Subject
   auto parse_error = registry.import_version(version);
   if (!parse_error) return parse_error;
   const auto stored = registry.version(version.key, RegistryApi::Deleted::included);
-  if (!stored) return tl::unexpected(stored.error());
+  if (!stored) return std::unexpected(stored.error());
   if (*stored && (*stored)->id == version.id) return parse_error;
   return failure(item_refused, "the destination has accepted it, but not as this version with the id " +
                                    std::to_string(version.id));

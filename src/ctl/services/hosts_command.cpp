@@ -17,7 +17,7 @@ using Json = nlohmann::json;
 // Returns all hosts, or the one that the options name.
 Result<Json> ask_for_hosts(const Options& options) {
   const auto answer = ask_store(options, {.target = "/v1/hosts?limit=10000"});
-  if (!answer) return tl::unexpected(answer.error());
+  if (!answer) return std::unexpected(answer.error());
   Json hosts = Json::parse(answer->body).at("hosts");
   const std::string wanted = ascii::lower_case(options.key);
   std::erase_if(hosts.get_ref<Json::array_t&>(), [&](const Json& host) {

@@ -68,7 +68,7 @@ class ServiceAgent {
       status = status_of(address, options.timeout);
       if (status) return ServiceAgent(options, address, status->id);
     }
-    return tl::unexpected(status.error());
+    return std::unexpected(status.error());
   }
 
   Result<client::MemberResponse> ask(const client::HttpCall& call) const { return ask_store(options_, call); }
@@ -76,7 +76,7 @@ class ServiceAgent {
   // Returns the instances at all members that have this id or name.
   Result<ListedInstances> instances_called(const std::string& word) const {
     const auto answer = ask({.target = "/v1/services?limit=10000"});
-    if (!answer) return tl::unexpected(answer.error());
+    if (!answer) return std::unexpected(answer.error());
     const Json all = Json::parse(answer->body);
     ListedInstances found;
     for (const Json& each : all.at("services")) {
@@ -98,7 +98,7 @@ class ServiceAgent {
   Result<std::string> address_of(const ServiceOptions& service) const {
     const std::string port = service.port == 0 ? "" : ":" + std::to_string(service.port);
     if (!service.address.empty()) return service.address + port;
-    return ask({.target = "/v1/agent/self"}).map([&port](const client::MemberResponse& self) {
+    return ask({.target = "/v1/agent/self"}).transform([&port](const client::MemberResponse& self) {
       return Json::parse(self.body).at("Member").at("Addr").get<std::string>() + port;
     });
   }
@@ -118,7 +118,7 @@ Result<void> check_same_instance(const ServiceAgent& agent, const ServiceOptions
                                  const ListedInstance* listed) {
   if (!service.id.empty() || listed == nullptr) return {};
   const auto address = agent.address_of(service);
-  if (!address) return tl::unexpected(address.error());
+  if (!address) return std::unexpected(address.error());
   if (*address == listed->address) return {};
   return failure(
       std::errc::file_exists,

@@ -53,9 +53,9 @@ Result<void> MessagePrinter::add_decoded(const StampedMessages& messages) {
   ValueDecoder decoder(decode_call_, std::move(keys_and_values));
   for (const auto& [stamp, message] : messages) {
     const auto key = decoder.next();
-    if (!key) return tl::unexpected(key.error());
+    if (!key) return std::unexpected(key.error());
     const auto value = decoder.next();
-    if (!value) return tl::unexpected(value.error());
+    if (!value) return std::unexpected(value.error());
     const auto decoded = [&](MessageSearch::Field field, std::string_view /*bytes*/) {
       const std::string& json = (field == MessageSearch::Field::key ? *key : *value).json;
       return json.empty() ? std::nullopt : std::optional(json);

@@ -32,7 +32,7 @@ Result<void> check_stopped(const Options& options, const std::string& group) {
   if (response && response->status == 404) return {};
   if (!response || response->status != 409) {
     const auto json = response.and_then(json_about_logs);
-    if (!json) return tl::unexpected(json.error());
+    if (!json) return std::unexpected(json.error());
     if (Json::parse(*json).at("members") == 0) return {};
   }
   return failure(std::errc::device_or_resource_busy,
@@ -56,7 +56,7 @@ Result<void> set_group_configs(const Options& options, const std::string& group,
   if (configs.empty()) return {};
   const auto response = put_for_restore(options, client::path_of_group(group), {{"configs", configs}});
   if (response) return {};
-  return tl::unexpected(unset_configs(options, group, configs, response.error()));
+  return std::unexpected(unset_configs(options, group, configs, response.error()));
 }
 
 }  // namespace
@@ -78,7 +78,7 @@ Result<void> restore_starts(const Options& options, const std::string& group, co
   // A partition without a start was added after the group subscribed, so all its jobs are waiting (QU5).
   for (const auto& start : starts) body["offset"].push_back(start.value_or(0));
   const auto reset = put_for_restore(options, client::path_of_group(group) + "/" + topic, body);
-  if (!reset) return tl::unexpected(reset.error());
+  if (!reset) return std::unexpected(reset.error());
   return {};
 }
 
@@ -97,7 +97,7 @@ Result<void> restore_window(const Options& options, const std::string& group, co
   if (response && response->status == 400)
     return failure(std::errc::not_supported,
                    "the cluster does not take them; its members need release 0.4.0");
-  return response.and_then(json_about_logs).map([](const std::string& /*json*/) {});
+  return response.and_then(json_about_logs).transform([](const std::string& /*json*/) {});
 }
 
 std::uint64_t delivery_delay_ms(const Options& options, const state::ConsumerGroup& group) {
@@ -111,7 +111,7 @@ Result<void> restore_group_configs(const Options& options, const state::Consumer
   if (group.configs().empty()) return {};
   const auto present =
       put_for_restore(options, client::path_of_group(group.name()), {{"configs", Json::object()}})
-          .map([](const std::string& json) { return Json::parse(json).at("configs"); });
+          .transform([](const std::string& json) { return Json::parse(json).at("configs"); });
   Json configs = Json::object();
   // Members of 0.3.0 refuse share.failed.records, which must not cost the group its other configs.
   Json newer = Json::object();
@@ -120,7 +120,7 @@ Result<void> restore_group_configs(const Options& options, const state::Consumer
       (name == failed_records_config && present ? newer : configs)[std::string(name)] = std::string(value);
   }
   // Without the cluster's values, the change could overwrite newer ones.
-  if (!present) return tl::unexpected(unset_configs(options, group.name(), configs, present.error()));
+  if (!present) return std::unexpected(unset_configs(options, group.name(), configs, present.error()));
   if (const auto set = set_group_configs(options, group.name(), newer); !set) warn(set.error().what);
   return set_group_configs(options, group.name(), configs);
 }

@@ -54,7 +54,7 @@ Result<Json> call_timers(const Options& options, const char* method, const std::
                               .idempotency_key = random_name()};
   return ask_http(options.members, options.timeout, call, terms_about_logs(), Retry::writes_too)
       .and_then(json_about_logs)
-      .map([](const std::string& text) { return Json::parse(text); });
+      .transform([](const std::string& text) { return Json::parse(text); });
 }
 
 class TimerAppend {
@@ -79,7 +79,7 @@ class TimerAppend {
 
  private:
   Result<void> send(const std::string& query, std::string body) {
-    return call_timers(options_, "POST", query, std::move(body)).map([this](const Json& response) {
+    return call_timers(options_, "POST", query, std::move(body)).transform([this](const Json& response) {
       stored_ += response.at("count").get<std::uint64_t>();
       last_id_ = response.value("id", "");
       if (options_.json) write_to_stdout(response.dump(-1, ' ', true) + "\n");
@@ -202,7 +202,7 @@ Result<std::string> enable_timers(const Options& options, const std::string& nam
         std::errc::invalid_argument,
         "the topic " + name + " cannot have timers, because its name is too long or ends with .timers");
   const auto found = ask_about_topic(options, topic);
-  if (!found && found.error().code != no_such_topic) return tl::unexpected(found.error());
+  if (!found && found.error().code != no_such_topic) return std::unexpected(found.error());
   const bool is_enabled = found && Json::parse(found->json).contains("timers");
   // A Kafka producer that came too early has created an empty topic, which is nobody's data.
   if (found && !is_enabled && (found->next > 0 || found->partitions > 1))
@@ -219,13 +219,13 @@ Result<std::string> enable_timers(const Options& options, const std::string& nam
                            {"compact_within", "1d"},
                            {"configs", {{timers_config, "true"}}}};
     if (const auto made = ask_about_topic(options, topic, settings.dump()); !made)
-      return tl::unexpected(made.error());
+      return std::unexpected(made.error());
     changes = (found ? "changed the topic " : "created the topic ") + topic + "\n";
   }
   const auto target = ask_about_topic(options, name);
   if (target) return changes;
-  if (target.error().code != no_such_topic) return tl::unexpected(target.error());
-  return ask_about_topic(options, name, "{}").map([&](const TopicFacts&) {
+  if (target.error().code != no_such_topic) return std::unexpected(target.error());
+  return ask_about_topic(options, name, "{}").transform([&](const TopicFacts&) {
     return changes + "created the topic " + name + "\n";
   });
 }

@@ -35,7 +35,7 @@ using Json = nlohmann::json;
 Result<Json> ask_for_json(const Options& options, const client::HttpCall& call) {
   return ask_http(options.members, options.timeout, call, terms_about_logs())
       .and_then(json_about_logs)
-      .map([](const std::string& text) { return Json::parse(text); });
+      .transform([](const std::string& text) { return Json::parse(text); });
 }
 
 std::string cell(const Json& object, const char* name) {

@@ -41,7 +41,7 @@ class TopicExport {
       // A slow reader of stdout prolongs a pass, so only a pass that has begun after the deadline is the last one.
       const bool is_last_pass = deadline && std::chrono::steady_clock::now() >= *deadline;
       const Result<Offset> end = complete(io, tail.run(options_.timeout));
-      if (!end) return tl::unexpected(end.error());
+      if (!end) return std::unexpected(end.error());
       if (!outcome_ || !is_read_ || !write()) return outcome_;
       const std::string obstacle = open_transaction_at(tail.reading().next());
       if (obstacle.empty()) return {};

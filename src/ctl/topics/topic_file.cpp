@@ -70,7 +70,7 @@ Result<void> read_settings_line(const InputJson& line, InputJson& settings, Topi
                     "compact_after_ms", "compact_within_ms", "configs"})
       .and_then([&] { return read_configs_of(line, file); })
       .and_then([&] { return json_input::number_in(line, "partitions", limits::log_parts_max); })
-      .map([&](std::optional<std::uint32_t> partitions) {
+      .transform([&](std::optional<std::uint32_t> partitions) {
         file.partitions = std::max(file.partitions, partitions.value_or(0));
         for (const auto& [name, value] : line.items()) {
           // The field refuses a size of 0, which only the config can have.

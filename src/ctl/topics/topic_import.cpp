@@ -29,7 +29,7 @@ Result<std::filesystem::path> rereadable_input(const std::string& path, storage:
   if (!path.empty() && std::freopen(path.c_str(), "rb", stdin) == nullptr) return failed("it cannot be read");
   if (std::filesystem::is_regular_file(path)) return path;
   const auto directory = scratch.create("bellwetherctl");
-  if (!directory) return tl::unexpected(directory.error());
+  if (!directory) return std::unexpected(directory.error());
   const std::filesystem::path copy = *directory / "input";
   std::ofstream out(copy, std::ios::binary);
   std::array<char, 64 * limits::kib> chunk{};
@@ -57,7 +57,7 @@ Result<TopicFile> validate_topic_file(const std::filesystem::path& path) {
 // Creates the topic if it is missing. An existing topic keeps its settings, so the file's configs are dropped.
 Result<TopicFacts> topic_for_import(const Options& options, TopicFile& file) {
   const std::string name = log_name_in(options);
-  if (auto checked = check_takes_no_timers(options, name); !checked) return tl::unexpected(checked.error());
+  if (auto checked = check_takes_no_timers(options, name); !checked) return std::unexpected(checked.error());
   auto topic = ask_about_topic(options, name);
   if (topic) file.configs.clear();
   if (!topic && topic.error().code == no_such_topic)
@@ -88,7 +88,7 @@ Result<std::uint64_t> append_topic_file(const Options& options, const std::files
   };
   return read_topic_file(in, static_cast<std::int64_t>(wall_clock_ms()), append)
       .and_then([&](const TopicFile&) { return writer.flush(); })
-      .map([&] { return writer.stored(); });
+      .transform([&] { return writer.stored(); });
 }
 
 }  // namespace

@@ -39,7 +39,7 @@ Result<void> check_never_written(const Options& options, const std::string& name
   }
   const auto topic = ask_about_topic(options, name);
   if (topic ? topic->next == 0 : topic.error().code == no_such_topic) return {};
-  if (!topic) return tl::unexpected(topic.error());
+  if (!topic) return std::unexpected(topic.error());
   return failure(std::errc::file_exists, "the cluster already has a topic " + name +
                                              " that was written to: restore under another name with --as "
                                              "NAME, or stop its producers and remove it");
@@ -162,7 +162,7 @@ class TopicRestore {
 
   Result<void> copy_batch(std::uint32_t partition, const StoredBatch& stored, Offset first) {
     const auto unpacked = unpack_for_restore(partition, stored);
-    if (!unpacked) return tl::unexpected(unpacked.error());
+    if (!unpacked) return std::unexpected(unpacked.error());
     const records::Unpacked& batch = *unpacked;
     for (std::uint32_t position = 0; position < batch.count(); ++position) {
       const Offset offset = stored.offset + batch.offset_delta(position);
@@ -239,7 +239,7 @@ class TopicRestore {
     });
     if (outcome && outcome->status == 200) return {};
     const auto refusal = outcome ? json_about_logs(*outcome) : outcome.error().last.and_then(json_about_logs);
-    return tl::unexpected(refusal.error());
+    return std::unexpected(refusal.error());
   }
 
   void warn_of_unset_offsets(const std::string& group, const Offsets& offsets, const Error& error) const {

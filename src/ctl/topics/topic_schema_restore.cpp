@@ -24,7 +24,7 @@ Result<void> note_schema_ids(const backup::TopicReader& source, BackupSchemas& s
           progress.show_messages(seen, expected);
           for (const StoredBatch& stored : batches) {
             const auto batch = unpack_for_restore(partition.number, stored);
-            if (!batch) return tl::unexpected(batch.error());
+            if (!batch) return std::unexpected(batch.error());
             for (std::uint32_t position = 0; position < batch->count(); ++position) {
               if (stored.offset + batch->offset_delta(position) < first) continue;
               schemas.note_message(batch->key(position), batch->value(position));
@@ -66,7 +66,7 @@ Result<records::Unpacked> unpack_for_restore(std::uint32_t partition, const Stor
 Result<std::size_t> restore_schemas_of_topic(const Options& options, const backup::TopicReader& source) {
   BackupSchemas schemas(source.state().store());
   if (options.no_schemas || schemas.is_empty()) return 0;
-  if (auto noted = note_schema_ids(source, schemas); !noted) return tl::unexpected(noted.error());
+  if (auto noted = note_schema_ids(source, schemas); !noted) return std::unexpected(noted.error());
   TopicSchemas needed = schemas.needed_by(source.topic().name);
   needed.is_for_copy = options.restore_as && options.restore_as != source.topic().name;
   if (needed.versions.empty()) return 0;
@@ -82,7 +82,7 @@ Result<std::size_t> restore_schemas_of_topic(const Options& options, const backu
   if (is_interrupted())
     return failure(std::errc::interrupted,
                    "interrupted. No message was appended; the same command may be run again");
-  return restored.map_error(with_way_out);
+  return restored.transform_error(with_way_out);
 }
 
 }  // namespace bellwether::ctl

@@ -95,7 +95,7 @@ TopicWriter::TopicWriter(const Options& options, const std::string& topic, std::
 
 Result<void> TopicWriter::check_size(const records::Message& message) {
   if (!needs_own_batch(message)) return {};
-  return group_of_large(message, records::Compression::none).map([](const client::PendingGroup&) {});
+  return group_of_large(message, records::Compression::none).transform([](const client::PendingGroup&) {});
 }
 
 Result<void> TopicWriter::add(std::uint32_t partition, const records::Message& message,
@@ -106,7 +106,7 @@ Result<void> TopicWriter::add(std::uint32_t partition, const records::Message& m
     send_batch(partition);
   if (is_large) {
     auto group = group_of_large(message, compression);
-    if (!group) return tl::unexpected(std::move(group.error()));
+    if (!group) return std::unexpected(std::move(group.error()));
     send(partition, *std::move(group));
   } else {
     open.compression = compression;

@@ -39,13 +39,13 @@ Result<storage::Identity> found_cluster(storage::DataDirectory& directory, const
                                        static_cast<void>(nothing_yet);
                                        return first_records(identity, options);
                                      });
-  if (!written) return tl::unexpected(std::move(written.error()));
+  if (!written) return std::unexpected(std::move(written.error()));
   if (!options.is_dev) {
     auto noted = write_founding_note(directory.path(), {identity.cluster, wall_clock_ms()});
-    if (!noted) return tl::unexpected(std::move(noted.error()));
+    if (!noted) return std::unexpected(std::move(noted.error()));
   }
   auto kept = directory.write_identity(identity);
-  if (!kept) return tl::unexpected(std::move(kept.error()));
+  if (!kept) return std::unexpected(std::move(kept.error()));
   return identity;
 }
 

@@ -27,7 +27,7 @@ namespace fs = std::filesystem;
 // messages that the cluster lacks, so it is neither deleted nor offered for deletion.
 std::optional<storage::Identity> leaver_in(const fs::path& folder) {
   const auto text = storage::read_whole_file(folder / "identity.json");
-  const auto identity = text ? storage::decode_identity(*text) : tl::unexpected(text.error());
+  const auto identity = text ? storage::decode_identity(*text) : std::unexpected(text.error());
   using enum storage::Membership;
   if (!identity || (identity->membership != left && identity->membership != removed)) return std::nullopt;
   return *identity;

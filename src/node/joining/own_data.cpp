@@ -18,7 +18,7 @@
 namespace bellwether::node {
 namespace {
 
-using Stop = tl::unexpected<Obstacle>;
+using Stop = std::unexpected<Obstacle>;
 
 std::string in_mib(std::uint64_t bytes) { return std::to_string(bytes / (1024 * 1024)) + " MiB"; }
 

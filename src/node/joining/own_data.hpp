@@ -29,7 +29,7 @@ class OwnData {
  public:
   // Called now and then while a long log is read, with the share that is done.
   using OnProgress = std::function<void(double share)>;
-  using Done = tl::expected<void, Obstacle>;
+  using Done = std::expected<void, Obstacle>;
 
   OwnData(const Options& options, storage::LogStore::Events events, OnProgress on_progress);
 

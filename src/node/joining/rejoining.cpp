@@ -72,7 +72,7 @@ Result<storage::Rejoin> begin_rejoin(storage::DataDirectory& directory,
     rejoin.contacts = old->contacts;
   }
   rejoin.aside = directory.free_aside_name(rejoin.old);
-  if (auto begun = directory.begin_rejoin(rejoin); !begun) return tl::unexpected(std::move(begun.error()));
+  if (auto begun = directory.begin_rejoin(rejoin); !begun) return std::unexpected(std::move(begun.error()));
   return rejoin;
 }
 
@@ -83,7 +83,7 @@ Result<storage::Rejoin> begin_rejoin_into(storage::DataDirectory& directory, con
   rejoin.cluster = successor.cluster;
   rejoin.contacts = {{successor.member.id, successor.member.address}};
   rejoin.aside = directory.free_aside_name(old.id);
-  if (auto begun = directory.begin_rejoin(rejoin); !begun) return tl::unexpected(std::move(begun.error()));
+  if (auto begun = directory.begin_rejoin(rejoin); !begun) return std::unexpected(std::move(begun.error()));
   return rejoin;
 }
 

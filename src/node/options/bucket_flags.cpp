@@ -43,7 +43,7 @@ Result<void> BucketFlags::apply(const settings::Environment& environment, Option
         "--bucket-key none for a backup that is not encrypted");
   }
   auto read = bucket::read_settings(url_, files_, environment);
-  if (!read) return tl::unexpected(read.error());
+  if (!read) return std::unexpected(read.error());
   // S3 allows keys of 1,024 bytes, of which an object's own name takes about 200.
   constexpr std::size_t prefix_bytes_max = 512;
   if (read->prefix.size() > prefix_bytes_max)

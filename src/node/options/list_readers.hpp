@@ -27,7 +27,7 @@ inline settings::Reader for_each_in_list(settings::Reader one) {
 
 inline settings::Reader into_networks(std::vector<transport::Network>& to) {
   return for_each_in_list({[&to](std::string_view text) -> Result<void> {
-    return transport::Network::read(text).map(
+    return transport::Network::read(text).transform(
         [&to](const transport::Network& network) { to.push_back(network); });
   }});
 }
@@ -35,7 +35,7 @@ inline settings::Reader into_networks(std::vector<transport::Network>& to) {
 inline settings::Reader into_names(std::vector<std::string>& to) {
   return for_each_in_list({[&to](std::string_view text) -> Result<void> {
     const auto address = settings::read_address(text, {"", settings::usual_port});
-    if (!address) return tl::unexpected(address.error());
+    if (!address) return std::unexpected(address.error());
     to.push_back(address->host);
     return {};
   }});

@@ -79,7 +79,8 @@ settings::Reader into_rack(std::string& to) {
 
 settings::Reader into_collector(std::optional<tracing::Collector>& to) {
   return {[&to](std::string_view text) -> Result<void> {
-    return tracing::read_collector(text).map([&to](const tracing::Collector& collector) { to = collector; });
+    return tracing::read_collector(text).transform(
+        [&to](const tracing::Collector& collector) { to = collector; });
   }};
 }
 

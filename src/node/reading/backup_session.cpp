@@ -30,7 +30,7 @@ BackupSession::BackupSession(asio::io_context& io, Engine& engine, std::shared_p
       client_level_(request.level) {}
 
 void BackupSession::start() {
-  read_index_->ask([this, weak = weak_from_this()](const tl::expected<Index, ErrorAnswer>& decided) {
+  read_index_->ask([this, weak = weak_from_this()](const std::expected<Index, ErrorAnswer>& decided) {
     const auto self = weak.lock();
     if (!self || is_done_) return;
     if (!decided) return fail(decided.error());
@@ -94,7 +94,7 @@ void BackupSession::read_chunk() {
                  .last_ballot = storage::ballot_in(chunk.ballots, chunk.to)};
   };
   auto done = [encode, on_read = here(&BackupSession::on_chunk)](const Result<storage::ArchiveChunk>& chunk) {
-    on_read(chunk.map(encode));
+    on_read(chunk.transform(encode));
   };
   engine_.store().read_archive(last_sent_, engine_.replica().base(), std::move(done));
 }

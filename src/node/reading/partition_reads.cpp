@@ -12,8 +12,8 @@
 namespace bellwether::node {
 namespace {
 
-tl::unexpected<ErrorAnswer> reads_no_more() {
-  return tl::unexpected(refusal(ErrorCode::leaving, "this member stops", "read from another member"));
+std::unexpected<ErrorAnswer> reads_no_more() {
+  return std::unexpected(refusal(ErrorCode::leaving, "this member stops", "read from another member"));
 }
 
 bool is_unreadable(const storage::WantedPartition& want) {

@@ -38,7 +38,7 @@ void ReadIndex::ask_leader() {
   timer_.async_wait([weak = weak_from_this()](const std::error_code& error) {
     const auto self = weak.lock();
     if (error || !self) return;
-    self->finish(tl::unexpected(
+    self->finish(std::unexpected(
         refusal(ErrorCode::no_leader, "no leader has confirmed the commit index within 5 s", self->hint_)));
   });
   // This call comes last, because the core may respond at once.
@@ -55,7 +55,7 @@ void ReadIndex::on_refused(const replication::Refused& refused) {
   const auto now = std::chrono::steady_clock::now();
   const bool is_final = refused.code == ErrorCode::removed || refused.code == ErrorCode::leaving;
   if (is_final || now + retry_after > deadline_)
-    return finish(tl::unexpected(explain(refused, engine_.replica())));
+    return finish(std::unexpected(explain(refused, engine_.replica())));
   timer_.expires_after(retry_after);
   timer_.async_wait([weak = weak_from_this()](const std::error_code& error) {
     const auto self = weak.lock();
@@ -63,7 +63,7 @@ void ReadIndex::on_refused(const replication::Refused& refused) {
   });
 }
 
-void ReadIndex::finish(tl::expected<Index, ErrorAnswer> answer) {
+void ReadIndex::finish(std::expected<Index, ErrorAnswer> answer) {
   const Done done = std::exchange(done_, nullptr);
   cancel();
   if (done) done(std::move(answer));

@@ -7,11 +7,11 @@
 #include <asio/io_context.hpp>
 #include <asio/steady_timer.hpp>
 #include <chrono>
+#include <expected>
 #include <functional>
 #include <memory>
 #include <optional>
 
-#include "base/expected.hpp"
 #include "node/engine/engine.hpp"
 #include "protocol/packets.hpp"
 
@@ -20,7 +20,7 @@ namespace bellwether::node {
 class ReadIndex : public std::enable_shared_from_this<ReadIndex> {
  public:
   static constexpr std::chrono::seconds timeout{5};
-  using Done = std::function<void(tl::expected<Index, ErrorAnswer>)>;
+  using Done = std::function<void(std::expected<Index, ErrorAnswer>)>;
 
   // The error has this hint if no leader responds in time.
   ReadIndex(asio::io_context& io, Engine& engine, std::string hint);
@@ -35,7 +35,7 @@ class ReadIndex : public std::enable_shared_from_this<ReadIndex> {
   void ask_leader();
   void on_answer(const replication::Answer& answer);
   void on_refused(const replication::Refused& refused);
-  void finish(tl::expected<Index, ErrorAnswer> answer);
+  void finish(std::expected<Index, ErrorAnswer> answer);
 
   Engine& engine_;
   const std::string hint_;

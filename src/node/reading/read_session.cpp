@@ -78,7 +78,7 @@ void ReadSession::fetch_committed_offsets() {
     const state::ConsumerGroup* group = store.readers().find(name);
     return group != nullptr ? Found(*group) : Found();
   };
-  auto done = while_running([this](const tl::expected<Found, ErrorAnswer>& found) {
+  auto done = while_running([this](const std::expected<Found, ErrorAnswer>& found) {
     if (!found) return fail(found.error());
     begin(*found ? &**found : nullptr);
   });
@@ -354,7 +354,7 @@ void ReadSession::read() {
       .batches_max = BatchQueue::batches_max(reader_->forms()),
       .wants_runs = true,
       .is_gone = [this, weak = weak_from_this()] { return weak.expired() || is_done(); }};
-  auto done = while_running([this](tl::expected<service::ReadResult, ErrorAnswer> answer) {
+  auto done = while_running([this](std::expected<service::ReadResult, ErrorAnswer> answer) {
     if (answer) return on_read(*std::move(answer));
     answer.error().code == ErrorCode::leaving ? end("leaving") : fail(answer.error());
   });

@@ -36,7 +36,7 @@ RetentionRunner::FindHolds RetentionRunner::holds_in(service::StoreService& stor
         [name = topic.name, partitions = topic.partitions](const state::Store& seen) {
           return state::job_holds(seen.readers(), name, partitions);
         },
-        [done = std::move(done)](tl::expected<Holds, ErrorAnswer> holds) {
+        [done = std::move(done)](std::expected<Holds, ErrorAnswer> holds) {
           done(holds ? std::optional(*std::move(holds)) : std::nullopt);
         });
   };

@@ -51,7 +51,7 @@ std::optional<std::string_view> MemberStore::topic_of(PartitionId partition) con
 
 void MemberStore::renew(const SessionId& session, OnRenewed done) {
   renewals_.add(session, [done = std::move(done)](const auto& left) {
-    if (!left) return done(tl::unexpected(left.error()));
+    if (!left) return done(std::unexpected(left.error()));
     done(left->has_value());
   });
 }

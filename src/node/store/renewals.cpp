@@ -29,7 +29,7 @@ asio::awaitable<void> Renewals::carry_some(LeaderLine::Pointer line, std::deque<
   const auto* renewed = std::get_if<Renewed>(&answer);
   for (std::size_t i = 0; i < calls.size(); ++i) {
     if (renewed == nullptr) {
-      calls[i].done(tl::unexpected(std::get<ErrorAnswer>(answer)));
+      calls[i].done(std::unexpected(std::get<ErrorAnswer>(answer)));
       continue;
     }
     std::optional<std::uint64_t> left_ms;

@@ -28,12 +28,12 @@ service::Reply<std::string> stored_name(const RevokeRequest& request) {
   if (auto login = access::as_login_name(request.name)) return *std::move(login);
   const auto grant = access::Grant::read(request.name);
   if (!grant || grant->name() != request.name) {
-    return tl::unexpected(refusal(ErrorCode::refused, "no token or login can have that name",
-                                  "name a token as bellwetherctl token did, and a login as LABEL:VALUE"));
+    return std::unexpected(refusal(ErrorCode::refused, "no token or login can have that name",
+                                   "name a token as bellwetherctl token did, and a login as LABEL:VALUE"));
   }
   if (request.undo) {
-    return tl::unexpected(refusal(ErrorCode::refused, "the revocation of a token cannot be lifted",
-                                  "make a token with another name"));
+    return std::unexpected(refusal(ErrorCode::refused, "the revocation of a token cannot be lifted",
+                                   "make a token with another name"));
   }
   return request.name;
 }

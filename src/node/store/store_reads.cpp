@@ -27,7 +27,7 @@ void StoreReads::answer(Waiting& waiting, const replication::Answer& answer) {
   auto done = std::exchange(waiting.done, nullptr);
   while (!waiting_.empty() && !waiting_.front()->done) waiting_.pop_front();
   if (const auto* refused = std::get_if<replication::Refused>(&answer)) {
-    done(tl::unexpected(explain(*refused, engine_.replica())));
+    done(std::unexpected(explain(*refused, engine_.replica())));
   } else if (const Index index = std::get<replication::ReadDone>(answer).index;
              index > engine_.replica().ran()) {
     behind_commands_.emplace(index, std::move(done));
@@ -76,7 +76,7 @@ void StoreReads::give_up_late_ones() {
     if (!waiting->done) continue;
     engine_.forget(waiting->request);
     const std::string why = why_nobody_leads(engine_.replica(), self_);
-    std::exchange(waiting->done, nullptr)(tl::unexpected(
+    std::exchange(waiting->done, nullptr)(std::unexpected(
         why.empty() ? refusal(ErrorCode::no_leader, "this member is behind, or the leader does not answer",
                               "ask another member, or try again soon")
                     : refusal(ErrorCode::no_leader, why, "try again soon, or ask for a stale read")));

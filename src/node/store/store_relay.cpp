@@ -43,12 +43,12 @@ StoreRelay::StoreRelay(asio::io_context& io, NodeId self, Engine& engine)
 void StoreRelay::run(const command::Command& command, service::StoreService::OnOutcome done,
                      const TraceParent& trace) {
   if (auto refused = refuse_for_older_member(command, engine_.replica()))
-    return done(tl::unexpected(*std::move(refused)));
+    return done(std::unexpected(*std::move(refused)));
   Call call;
   command::write(call.command, command);
   call.memory = memory_.try_acquire(call.command.size());
   if (!call.memory)
-    return done(tl::unexpected(explain({ErrorCode::busy, nobody, {}, {}}, engine_.replica())));
+    return done(std::unexpected(explain({ErrorCode::busy, nobody, {}, {}}, engine_.replica())));
   call.done = std::move(done);
   call.trace = trace;
   Lanes<Call>& lanes = call.command.size() > AppendQueue::small_bytes_max ? large_lanes_ : lanes_;
@@ -89,7 +89,7 @@ void StoreRelay::on_answer(Calls calls, const Packet& answer) {
   const auto* ran = std::get_if<Ran>(&answer);
   if (ran == nullptr) {
     const ErrorAnswer& error = std::get<ErrorAnswer>(answer);
-    for (const Call& call : calls) call.done(tl::unexpected(error));
+    for (const Call& call : calls) call.done(std::unexpected(error));
     return;
   }
   const auto count = static_cast<std::uint32_t>(calls.size());
@@ -106,7 +106,7 @@ void StoreRelay::tell(const Calls& calls, std::optional<std::vector<Outcome>> ou
   for (std::size_t i = 0; i < calls.size(); ++i) {
     calls[i].name.begin();
     if (!outcomes || (*outcomes)[i].verdict == Outcome::Verdict::forgotten) {
-      calls[i].done(tl::unexpected(unknown_fate(client::Attempts::Kind::commands)));
+      calls[i].done(std::unexpected(unknown_fate(client::Attempts::Kind::commands)));
     } else {
       answered_ = std::max(answered_, (*outcomes)[i].revision);
       calls[i].done(std::move((*outcomes)[i]));

@@ -310,7 +310,7 @@ bool Arrivals::judge(Log& log, Arrival& arrival, Scope scope, Need need) {
       !fits(candidate->file(), arrival.skipped->record.content).value_or(true))
     table_.retire(*std::exchange(arrival.skipped, nullptr), FileTable::Fate::deleted);
   Result<Facts> facts =
-      candidate ? finder_.facts_of(log, arrival, *candidate, scope) : tl::unexpected(candidate.error());
+      candidate ? finder_.facts_of(log, arrival, *candidate, scope) : std::unexpected(candidate.error());
   if (!facts) {
     if (is_missing(facts.error()) || facts.error().code == std::errc::illegal_byte_sequence) return false;
     if (scope == Scope::all_records) leave_unreadable(log, arrival, facts.error());
@@ -388,7 +388,7 @@ Result<void> Arrivals::carry_out(Log& log, const Arrival& arrival, Candidate& ca
       from_end_ && lister_.is_new_to_patterns(log) && (arrival.is_current || !log.was_looked_at);
   const Result<Content> content =
       content_up_to(candidate.file(), begins_at_end ? candidate.data_bytes() : verdict.from);
-  if (!content) return tl::unexpected(content.error());
+  if (!content) return std::unexpected(content.error());
   announce_shipping(arrival);
   Log& owner =
       is_own_log ? *next_round_.emplace_back(&lister_.add_log(table_.logs(), arrival.own_path)) : log;
@@ -429,7 +429,7 @@ Result<void> Arrivals::continue_record(Followed& lost, const Arrival& arrival, C
   // A copy may be shorter than what was read from the log. Batches in doubt are read from it all the same.
   const std::uint64_t place = match.shared_bytes.value_or(std::min(record.content.place, end));
   const Result<Content> content = content_up_to(candidate.file(), place);
-  if (!content) return tl::unexpected(content.error());
+  if (!content) return std::unexpected(content.error());
   if (verdict.is_doubtful && place > 0 && !std::exchange(lost.was_announced, true)) {
     reports_.say(arrival.seen.path + " begins like the file that " + record.path + " was, so its first " +
                  std::to_string(place) + " bytes are skipped as shipped");

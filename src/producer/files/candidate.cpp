@@ -14,11 +14,11 @@ bool has_fingerprint(const Content& content) { return content.place == 0 || cont
 Result<Candidate> Candidate::of(std::unique_ptr<OpenFile> file, const FileInfo& info) {
   Candidate candidate(std::move(file), info);
   const Result<std::uint64_t> end = end_of_data(candidate.file(), 0, info.size);
-  if (!end) return tl::unexpected(end.error());
+  if (!end) return std::unexpected(end.error());
   Result<std::string> beginning = beginning_of(candidate.file(), *end);
-  if (!beginning) return tl::unexpected(beginning.error());
+  if (!beginning) return std::unexpected(beginning.error());
   const Result<Fingerprint> tail = tail_at(candidate.file(), *end);
-  if (!tail) return tl::unexpected(tail.error());
+  if (!tail) return std::unexpected(tail.error());
   if (beginning->size() < std::min<std::uint64_t>(*end, head_bytes_max) ||
       tail->bytes < std::min<std::uint64_t>(*end, tail_bytes_max))
     return failure(std::errc::illegal_byte_sequence, "it was truncated");
@@ -56,7 +56,7 @@ Result<Overlap> Candidate::compare_with_lost(const FileRecord& record, const std
   const Content seen = record.seen();
   const Result<bool> has_position =
       info_.size >= content.place && has_fingerprint(seen) ? has_tail(*file_, content) : false;
-  if (!has_position) return tl::unexpected(has_position.error());
+  if (!has_position) return std::unexpected(has_position.error());
   if (!*has_position) {
     const bool is_shorter = data_bytes_ < content.place;
     overlap.relation = is_shorter ? Relation::prefix : Relation::header;
@@ -67,7 +67,7 @@ Result<Overlap> Candidate::compare_with_lost(const FileRecord& record, const std
   overlap.is_contained = data_bytes_ <= content.place && content.tail.bytes > 0;
   overlap.relation = Relation::prefix;
   if (info_.size < seen.place) return overlap;
-  return has_tail(*file_, seen).map([&](bool has_seen) {
+  return has_tail(*file_, seen).transform([&](bool has_seen) {
     const Relation whole = data_bytes_ == seen.place ? Relation::same : Relation::longer;
     overlap.relation = has_seen ? whole : Relation::header;
     return overlap;
@@ -77,10 +77,10 @@ Result<Overlap> Candidate::compare_with_lost(const FileRecord& record, const std
 Result<Overlap> Candidate::compare_with_open(const Followed& known, const OpenFile& original) const {
   const Content& content = known.record.content;
   const Result<bool> is_contained = fits(original, whole());
-  if (!is_contained) return tl::unexpected(is_contained.error());
+  if (!is_contained) return std::unexpected(is_contained.error());
   if (*is_contained) return Overlap{.relation = Relation::prefix, .is_contained = true};
   const Result<bool> is_unchanged = fits(original, known.examined);
-  if (!is_unchanged) return tl::unexpected(is_unchanged.error());
+  if (!is_unchanged) return std::unexpected(is_unchanged.error());
   if (!*is_unchanged) return failure(std::errc::illegal_byte_sequence, "it was rewritten");
   Overlap overlap;
   if (content.head.bytes == 0 || !has_head(beginning_, content.head)) return overlap;
@@ -89,7 +89,7 @@ Result<Overlap> Candidate::compare_with_open(const Followed& known, const OpenFi
   // has what the previous look has seen, but not what this one has.
   for (const Content& part : {known.examined, known.record.seen()}) {
     const Result<bool> has_part = has_fingerprint(part) ? fits(*file_, part) : false;
-    if (!has_part) return tl::unexpected(has_part.error());
+    if (!has_part) return std::unexpected(has_part.error());
     if (!*has_part) continue;
     overlap.shared_bytes = part.place;
     overlap.relation = data_bytes_ == known.record.seen().place ? Relation::same : Relation::longer;

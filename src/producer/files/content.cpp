@@ -12,7 +12,7 @@ Result<Fingerprint> fingerprint_at(const OpenFile& file, std::uint64_t from, std
   std::array<std::byte, std::max(head_bytes_max, tail_bytes_max)> buffer;
   const std::span<std::byte> wanted = std::span(buffer).first(bytes);
   const Result<std::size_t> read = file.read(from, wanted);
-  if (!read) return tl::unexpected(read.error());
+  if (!read) return std::unexpected(read.error());
   return fingerprint_of(wanted.first(*read));
 }
 
@@ -27,26 +27,26 @@ Fingerprint fingerprint_of(std::string_view text) { return fingerprint_of(std::a
 
 Result<bool> fits(const OpenFile& file, const Content& content) {
   const Result<Fingerprint> head = fingerprint_at(file, 0, content.head.bytes);
-  if (!head) return tl::unexpected(head.error());
+  if (!head) return std::unexpected(head.error());
   return *head == content.head ? has_tail(file, content) : false;
 }
 
 Result<Content> content_up_to(const OpenFile& file, std::uint64_t place) {
   const auto head = fingerprint_at(file, 0, std::min<std::uint64_t>(place, head_bytes_max));
-  if (!head) return tl::unexpected(head.error());
+  if (!head) return std::unexpected(head.error());
   const auto tail = tail_at(file, place);
-  if (!tail) return tl::unexpected(tail.error());
+  if (!tail) return std::unexpected(tail.error());
   return Content{place, *head, *tail};
 }
 
 Result<bool> has_tail(const OpenFile& file, const Content& content) {
   return fingerprint_at(file, content.place - content.tail.bytes, content.tail.bytes)
-      .map([&](const Fingerprint& tail) { return tail == content.tail; });
+      .transform([&](const Fingerprint& tail) { return tail == content.tail; });
 }
 
 Result<std::string> beginning_of(const OpenFile& file, std::uint64_t end) {
   std::string text(std::min<std::uint64_t>(end, head_bytes_max), '\0');
-  return file.read(0, std::as_writable_bytes(std::span(text))).map([&](std::size_t read) {
+  return file.read(0, std::as_writable_bytes(std::span(text))).transform([&](std::size_t read) {
     text.resize(read);
     return std::move(text);
   });

@@ -33,7 +33,7 @@ Result<std::uint64_t> end_of_data(const OpenFile& file, std::uint64_t from, std:
     const std::size_t bytes = std::min<std::uint64_t>(block_bytes, to - from);
     to -= bytes;
     const Result<std::size_t> read = file.read(to, std::as_writable_bytes(std::span(block).first(bytes)));
-    if (!read) return tl::unexpected(read.error());
+    if (!read) return std::unexpected(read.error());
     if (std::memcmp(block.data(), zeros.data(), *read) != 0)
       return to + std::string_view(block.data(), *read).find_last_not_of('\0') + 1;
     to = start_of_hole(file, from, to);
@@ -43,7 +43,7 @@ Result<std::uint64_t> end_of_data(const OpenFile& file, std::uint64_t from, std:
 
 Result<void> DataEnd::search(const OpenFile& file, const FileInfo& info, std::uint64_t place, TimePoint now) {
   const Result<std::uint64_t> end = end_of_data(file, place, info.size);
-  if (!end) return tl::unexpected(end.error());
+  if (!end) return std::unexpected(end.error());
   offset_ = *end;
   searched_ = info;
   const std::uint64_t zeros = info.size - std::min(info.size, offset_);
@@ -57,7 +57,7 @@ Result<void> DataEnd::update(const OpenFile& file, const FileInfo& info, std::ui
     return search(file, info, place, now);
   while (true) {
     const Result<std::uint64_t> end = end_of_data(file, offset_, std::min(info.size, offset_ + block_bytes));
-    if (!end) return tl::unexpected(end.error());
+    if (!end) return std::unexpected(end.error());
     if (*end == offset_) return {};
     offset_ = *end;
   }

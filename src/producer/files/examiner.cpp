@@ -17,7 +17,7 @@ bool Examiner::examine(Followed& each) {
 Result<bool> Examiner::read_changes(Followed& each) {
   const OpenFile& file = *each.file;
   const Result<FileInfo> info = file.info();
-  if (!info) return tl::unexpected(info.error());
+  if (!info) return std::unexpected(info.error());
   const bool seems_unchanged = *info == each.info && !each.is_stale;
   if (seems_unchanged && !each.has_trailing_zeros()) return false;
   FileRecord& record = each.record;
@@ -28,7 +28,7 @@ Result<bool> Examiner::read_changes(Followed& each) {
   const Result<void> found = is_last_chance || each.is_stale
                                  ? end.search(file, *info, content.place, look_.now)
                                  : end.update(file, *info, content.place, look_.now);
-  if (!found) return tl::unexpected(found.error());
+  if (!found) return std::unexpected(found.error());
   if (seems_unchanged && end.offset() == each.data_end.offset()) {
     each.data_end = end;
     return false;
@@ -36,18 +36,18 @@ Result<bool> Examiner::read_changes(Followed& each) {
   // The end is read before the beginning, so that a truncation between the two shows in the next read.
   const std::uint64_t written = std::min(info->size, end.offset());
   const Result<Fingerprint> tail = tail_at(file, written);
-  if (!tail) return tl::unexpected(tail.error());
+  if (!tail) return std::unexpected(tail.error());
   // The head of an earlier release may include trailing zeros.
   Result<std::string> beginning = beginning_of(file, std::max<std::uint64_t>(written, content.head.bytes));
-  if (!beginning) return tl::unexpected(beginning.error());
+  if (!beginning) return std::unexpected(beginning.error());
   const Result<bool> has_position = has_tail(file, content);
-  if (!has_position) return tl::unexpected(has_position.error());
+  if (!has_position) return std::unexpected(has_position.error());
   each.is_displaced = info->size < content.place || !has_head(*beginning, content.head) || !*has_position;
   // Nothing else would show that a file's first lines were truncated between the reads above.
   const Result<bool> is_whole = content.head.bytes == 0 ? has_tail(file, {written, {}, *tail}) : true;
-  if (!is_whole) return tl::unexpected(is_whole.error());
+  if (!is_whole) return std::unexpected(is_whole.error());
   const Result<bool> has_seen = record.size > content.place ? has_tail(file, record.seen()) : true;
-  if (!has_seen) return tl::unexpected(has_seen.error());
+  if (!has_seen) return std::unexpected(has_seen.error());
   each.keeps_position = !each.is_displaced && !*has_seen;
   each.is_displaced = each.is_displaced || each.keeps_position;
   const std::size_t head_bytes = std::min<std::uint64_t>(written, head_bytes_max);

@@ -228,10 +228,10 @@ Result<Facts> FactFinder::facts_of(Log& log, Arrival& arrival, const Candidate& 
   if (std::ranges::find(related, &log) == related.end()) related.push_back(&log);
   for (Log* each : related) {
     if (const auto added = add_matches(*each, arrival, candidate, scope, facts); !added)
-      return tl::unexpected(added.error());
+      return std::unexpected(added.error());
   }
   if (arrival.is_current && facts.archive == Facts::Archive::none) return facts;
-  return add_former_matches(log, arrival, candidate, scope, facts).map([&] { return facts; });
+  return add_former_matches(log, arrival, candidate, scope, facts).transform([&] { return facts; });
 }
 
 Result<void> FactFinder::add_matches(Log& log, const Arrival& arrival, const Candidate& candidate,
@@ -246,7 +246,7 @@ Result<void> FactFinder::add_matches(Log& log, const Arrival& arrival, const Can
         arrival.skipped != nullptr && arrival.skipped->record.copy_of == record.key &&
         (!facts.has_grown || (each->is_displaced && arrival.skipped->record.content.place >= head_bytes_max));
     const Result<Overlap> overlap = compare(candidate, *each, was_contained);
-    if (!overlap) return tl::unexpected(overlap.error());
+    if (!overlap) return std::unexpected(overlap.error());
     if (overlap->relation == Relation::none) continue;
     Match& match = facts.matches.emplace_back(match_of(*overlap, record, arrival.seen, log.resolved));
     match.is_open = each->is_in_use(look_.now);
@@ -285,7 +285,7 @@ Result<Overlap> FactFinder::compare(const Candidate& candidate, Followed& known,
   if (!overlap && overlap.error().code == std::errc::illegal_byte_sequence) known.is_stale = true;
   if (!overlap || known.is_listed) return overlap;
   // A missing file that is still open can also be continued by the new one.
-  return by_record().map([&](Overlap lost) {
+  return by_record().transform([&](Overlap lost) {
     lost.is_contained = overlap->is_contained;
     const std::uint64_t shared =
         overlap->is_contained ? candidate.data_bytes() : overlap->shared_bytes.value_or(0);
@@ -313,7 +313,7 @@ Result<void> FactFinder::add_former_matches(const Log& log, const Arrival& arriv
     if (scope == Scope::lost_records) continue;
     if (!had_name && record.log != log.path) continue;
     Result<Overlap> overlap = candidate.compare_with_lost(record);
-    if (!overlap) return tl::unexpected(overlap.error());
+    if (!overlap) return std::unexpected(overlap.error());
     if (overlap->relation == Relation::none) continue;
     if (record.is_ignored && had_name) {
       // Nothing of an ignored file was shipped, so it only shows that the new file is its edit.

@@ -55,13 +55,13 @@ Result<std::unique_ptr<FileSource>> FileSource::open(const Options& options) {
   std::string path = options.state;
   if (path.empty()) {
     Result<std::string> found = default_state_path(shipping.files.patterns.front(), options.log);
-    if (!found) return tl::unexpected(found.error());
+    if (!found) return std::unexpected(found.error());
     path = std::move(*found);
   }
   auto store = StateFile::open(path);
-  if (!store) return tl::unexpected(store.error());
+  if (!store) return std::unexpected(store.error());
   const Result<std::string> text = (*store)->load();
-  if (!text) return tl::unexpected(text.error());
+  if (!text) return std::unexpected(text.error());
   const bool is_first = text->empty();
   const std::string other = is_first && options.state.empty()
                                 ? state_of_same_files(path, shipping.files.patterns, options.log)
@@ -136,7 +136,7 @@ std::string FileSource::describe_start() const {
 
 std::string FileSource::describe_doubt() const {
   const Result<std::string> saved = store_->load();
-  const Result<State> state = saved ? parse_state(*saved) : tl::unexpected(saved.error());
+  const Result<State> state = saved ? parse_state(*saved) : std::unexpected(saved.error());
   std::string text;
   if (!state) return text;
   for (const FileRecord& file : state->files) {

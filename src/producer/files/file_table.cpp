@@ -21,7 +21,7 @@ Result<std::unique_ptr<OpenFile>> open_same(FileSystem& files, const std::string
   Result<std::unique_ptr<OpenFile>> file = files.open(path);
   if (!file) return file;
   const Result<FileInfo> found = (*file)->info();
-  if (!found) return tl::unexpected(found.error());
+  if (!found) return std::unexpected(found.error());
   if (found->id != record.id || compare_inodes(record, *found) == Inode::other)
     return failure(std::errc::no_such_file_or_directory, "it was renamed");
   if (info != nullptr) *info = *found;

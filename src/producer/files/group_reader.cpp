@@ -22,7 +22,7 @@ constexpr std::size_t record_fields_bytes_max = 32;
 Result<Bytes> read(const OpenFile& file, std::uint64_t from, std::size_t bytes) {
   std::shared_ptr<std::byte[]> buffer(new std::byte[bytes]);
   const Result<std::size_t> read = file.read(from, std::span(buffer.get(), bytes));
-  if (!read) return tl::unexpected(read.error());
+  if (!read) return std::unexpected(read.error());
   const std::span<const std::byte> view(buffer.get(), *read);
   return Bytes(std::move(buffer), view);
 }
@@ -52,7 +52,7 @@ Result<std::optional<Piece>> GroupReader::next(const OpenFile& file, const Reque
     wanted = std::min(wanted, limits_.line_bytes + 2);
     const std::size_t bytes_max = std::min<std::uint64_t>(wanted, rest);
     const Result<Bytes> bytes = read(file, content.place - known, known + bytes_max);
-    if (!bytes) return tl::unexpected(bytes.error());
+    if (!bytes) return std::unexpected(bytes.error());
     const bool is_it =
         bytes->size() == known + bytes_max && fingerprint_of(bytes->span().first(known)) == content.tail;
     if (!is_it) return failure(std::errc::illegal_byte_sequence, "it was rewritten");
@@ -115,7 +115,7 @@ Piece GroupReader::cut(const Request& request, const Bytes& bytes, std::size_t k
 
 Result<std::optional<Bytes>> GroupReader::again(const OpenFile& file, const GroupRecord& group) {
   const Result<Bytes> bytes = read(file, group.from, group.to - group.from);
-  if (!bytes) return tl::unexpected(bytes.error());
+  if (!bytes) return std::unexpected(bytes.error());
   if (bytes->size() != group.to - group.from || sum_of(*bytes, group.from) != group.sum) return std::nullopt;
   client::LineCutter cutter(line_bytes_max(group.origin, group.message_key.size()));
   cutter.add(*bytes);

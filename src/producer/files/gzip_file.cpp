@@ -69,7 +69,7 @@ class Inflater {
     while (offset_ < offset) {
       const auto bytes =
           read(compressed, std::span(skipped).first(std::min(skipped.size(), offset - offset_)));
-      if (!bytes) return tl::unexpected(bytes.error());
+      if (!bytes) return std::unexpected(bytes.error());
       if (*bytes == 0) return failure(std::errc::bad_message, "it has become shorter");
     }
     return {};
@@ -85,11 +85,11 @@ class Inflater {
 Result<GzipBeginning> beginning_of_gzip(const OpenFile& compressed) {
   GzipBeginning beginning{std::string(head_bytes_max, '\0')};
   const auto bytes = Inflater().read(compressed, std::as_writable_bytes(std::span(beginning.text)));
-  if (!bytes) return tl::unexpected(bytes.error());
+  if (!bytes) return std::unexpected(bytes.error());
   beginning.text.resize(*bytes);
   // MTIME follows the first four bytes of the header (RFC 1952, section 2.3).
   std::array<std::byte, 4> time{};
-  return compressed.read(4, time).map([&](std::size_t) {
+  return compressed.read(4, time).transform([&](std::size_t) {
     beginning.modified_s = load_little_endian<std::uint32_t>(time.data());
     return beginning;
   });
@@ -106,7 +106,7 @@ Result<std::shared_ptr<const GzipContent>> scan_gzip(const OpenFile& compressed,
     const std::size_t kept = window.size();
     window.resize(kept + gzip_chunk_bytes);
     const auto bytes = inflater.read(compressed, std::as_writable_bytes(std::span(window).subspan(kept)));
-    if (!bytes) return tl::unexpected(bytes.error());
+    if (!bytes) return std::unexpected(bytes.error());
     if (*bytes == 0) break;
     window.resize(kept + *bytes);
     if (kept == 0) content->beginning = window.substr(0, head_bytes_max);
@@ -150,7 +150,7 @@ class GzipFiles::File : public OpenFile {
     if (!inflater || files_.checkpoint_of_ != content_ || inflater->offset() > offset)
       inflater = std::make_unique<Inflater>();
     if (const auto skipped = inflater->skip_to(*compressed_, offset); !skipped)
-      return tl::unexpected(skipped.error());
+      return std::unexpected(skipped.error());
     files_.checkpoint_ = std::move(inflater);
     files_.checkpoint_of_ = content_;
     return Inflater(*files_.checkpoint_).read(*compressed_, into);

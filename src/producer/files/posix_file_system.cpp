@@ -16,7 +16,7 @@
 namespace bellwether::producer::files {
 namespace {
 
-tl::unexpected<Error> last_error() {
+std::unexpected<Error> last_error() {
   const std::error_code code(errno, std::generic_category());
   return failure(code, code.message());
 }
@@ -137,7 +137,7 @@ Result<std::unique_ptr<OpenFile>> PosixFileSystem::open(const std::string& path)
   if (descriptor < 0) return last_error();
   auto file = std::make_unique<PosixFile>(descriptor);
   const Result<FileInfo> info = file->info();
-  if (!info) return tl::unexpected(info.error());
+  if (!info) return std::unexpected(info.error());
   if (!info->not_a_file.empty()) return failure(std::errc::invalid_argument, "it is " + info->not_a_file);
   return file;
 }

@@ -147,7 +147,7 @@ Result<void> Recovery::continue_in(Followed& lost, StoredFile& stored) {
   FileRecord& record = lost.record;
   const std::uint64_t end = stored.whole().place;
   Result<std::unique_ptr<OpenFile>> file = stored.open();
-  if (!file) return tl::unexpected(file.error());
+  if (!file) return std::unexpected(file.error());
   const std::uint64_t size = std::max(record.size, lost.examined.place);
   const std::uint64_t kept = std::max(end, record.content.place);
   if (size > kept) {
@@ -168,7 +168,7 @@ Result<void> Recovery::continue_in(Followed& lost, StoredFile& stored) {
 Result<void> Recovery::add(Log& log, const RotationSearch::Find& find) {
   const StoredFile& stored = *find.file;
   Result<std::unique_ptr<OpenFile>> file = stored.open();
-  if (!file) return tl::unexpected(file.error());
+  if (!file) return std::unexpected(file.error());
   reports_.debug(stored.path() + " is shipped as a later rotation of " + log.path + " (recovered)");
   FileInfo info = stored.info();
   info.modified_ns = time_among_rotations(log, stored);

@@ -220,7 +220,7 @@ bool RotationSearch::has(Entry& entry, const Content& content) {
   if (!succeeds(entry, file.read_beginning()) || !has_head(file.beginning(), content.head)) return false;
   if (!succeeds(entry, file.read_end())) return false;
   const Result<bool> has_content = file.begins_with(content);
-  return succeeds(entry, has_content.map([](bool) {})) && *has_content;
+  return succeeds(entry, has_content.transform([](bool) {})) && *has_content;
 }
 
 // The time of the inode spares old archives from being opened.

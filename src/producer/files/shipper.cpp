@@ -149,7 +149,7 @@ Result<bool> Shipper::settle_registration() {
     return false;
   }
   if (!registration.is_new) {
-    if (const Result<void> dropped = drop_stored_groups(); !dropped) return tl::unexpected(dropped.error());
+    if (const Result<void> dropped = drop_stored_groups(); !dropped) return std::unexpected(dropped.error());
   }
   const Found found = read_groups_again();
   if (found == Found::not_yet) return false;

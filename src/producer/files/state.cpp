@@ -249,7 +249,7 @@ std::optional<std::string_view> take_line(std::string_view& text) {
   return std::exchange(text, text.substr(end + 1)).substr(0, end);
 }
 
-tl::unexpected<Error> unreadable(std::string what) {
+std::unexpected<Error> unreadable(std::string what) {
   return failure(std::errc::invalid_argument, std::move(what));
 }
 

@@ -20,7 +20,7 @@ namespace {
 constexpr std::size_t name_bytes_max = 200;
 constexpr mode_t for_the_owner_alone = 0600;
 
-tl::unexpected<Error> failed(const std::string& action, const std::string& path) {
+std::unexpected<Error> failed(const std::string& action, const std::string& path) {
   const std::error_code code(errno, std::generic_category());
   return failure(code, "cannot " + action + " " + path + ": " + code.message());
 }
@@ -113,7 +113,7 @@ std::string state_of_same_files(const std::string& path, const std::vector<std::
        !error && at != end; at.increment(error)) {
     if (at->path().extension() != ".state" || at->path() == path) continue;
     const Result<std::string> text = read_text(at->path().string());
-    const Result<State> state = text ? parse_state(*text) : tl::unexpected(text.error());
+    const Result<State> state = text ? parse_state(*text) : std::unexpected(text.error());
     if (!state || state->destination != destination) continue;
     const bool has_pattern = std::ranges::find_first_of(state->patterns, patterns) != state->patterns.end();
     const auto is_followed = [&](const FileRecord& file) { return is_named_by(patterns, file.log); };

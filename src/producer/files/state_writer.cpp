@@ -29,13 +29,13 @@ Result<void> StateWriter::replace(State state) {
   catalogue_.fill_in(state);
   const std::string text = to_text(state);
   if (text.size() <= small_state_bytes_max) return store_.save(text);
-  return store_.save(open_for_updates(text)).map([&] { appendable_bytes_ = text.size(); });
+  return store_.save(open_for_updates(text)).transform([&] { appendable_bytes_ = text.size(); });
 }
 
 Result<void> StateWriter::fold_updates() {
   appendable_bytes_ = 0;
   const Result<std::string> text = store_.load();
-  if (!text) return tl::unexpected(text.error());
+  if (!text) return std::unexpected(text.error());
   if (!is_open_for_updates(*text)) return {};
   return parse_state(*text).and_then([&](const State& state) { return store_.save(to_text(state)); });
 }

@@ -56,7 +56,7 @@ Result<std::unique_ptr<OpenFile>> StoredFile::open_raw() const {
   Result<std::unique_ptr<OpenFile>> file = files_->open(path_);
   if (!file) return file;
   const Result<FileInfo> found = (*file)->info();
-  if (!found) return tl::unexpected(found.error());
+  if (!found) return std::unexpected(found.error());
   if (found->id != info_.id || found->born_ns != info_.born_ns)
     return failure(std::errc::no_such_file_or_directory, "it was renamed");
   return file;
@@ -65,10 +65,12 @@ Result<std::unique_ptr<OpenFile>> StoredFile::open_raw() const {
 Result<void> StoredFile::read_beginning() {
   if (beginning_) return {};
   const auto file = open_raw();
-  if (!file) return tl::unexpected(file.error());
+  if (!file) return std::unexpected(file.error());
   if (!is_gzip(path_))
-    return beginning_of(**file, info_.size).map([&](std::string text) { beginning_ = std::move(text); });
-  return beginning_of_gzip(**file).map([&](GzipBeginning found) {
+    return beginning_of(**file, info_.size).transform([&](std::string text) {
+      beginning_ = std::move(text);
+    });
+  return beginning_of_gzip(**file).transform([&](GzipBeginning found) {
     beginning_ = std::move(found.text);
     // A copy of an archive has a new time in its inode, but not in its header.
     constexpr std::int64_t ns_per_s = 1'000'000'000;
@@ -80,20 +82,20 @@ Result<void> StoredFile::read_beginning() {
 Result<void> StoredFile::read_end() {
   if (whole_) return {};
   const auto file = open_raw();
-  if (!file) return tl::unexpected(file.error());
+  if (!file) return std::unexpected(file.error());
   if (is_gzip(path_)) {
-    return scan_gzip(**file, info_).map([&](std::shared_ptr<const GzipContent> content) {
+    return scan_gzip(**file, info_).transform([&](std::shared_ptr<const GzipContent> content) {
       whole_ = {content->size, fingerprint_of(content->beginning), fingerprint_of(content->end)};
       gzip_ = std::move(content);
     });
   }
   return end_of_data(**file, 0, info_.size)
       .and_then([&](std::uint64_t end) { return content_up_to(**file, end); })
-      .map([&](const Content& content) { whole_ = content; });
+      .transform([&](const Content& content) { whole_ = content; });
 }
 
 Result<std::unique_ptr<OpenFile>> StoredFile::open() const {
-  return open_raw().map([&](std::unique_ptr<OpenFile> file) {
+  return open_raw().transform([&](std::unique_ptr<OpenFile> file) {
     return gzip_ ? gzip_files_->open(std::move(file), gzip_) : std::move(file);
   });
 }

@@ -62,9 +62,9 @@ class AvroSchema final : public Schema {
 
 Result<SchemaPtr> parse(const Source& source) {
   auto graph = parse_types(source);
-  if (!graph) return tl::unexpected(graph.error());
+  if (!graph) return std::unexpected(graph.error());
   if (!source.is_lenient) {
-    if (const auto checked = check_defaults(**graph); !checked) return tl::unexpected(checked.error());
+    if (const auto checked = check_defaults(**graph); !checked) return std::unexpected(checked.error());
   }
 
   // The canonical form can be longer than the text that was sent, and must itself pass the limit when it is parsed again.

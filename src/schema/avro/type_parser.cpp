@@ -88,7 +88,7 @@ class TypeParser {
   Result<const Type*> parse_text(std::string_view text) {
     const auto document =
         is_lenient_ ? parse_json_document(as_standard_json(text)) : parse_json_document(text);
-    if (!document) return tl::unexpected(document.error());
+    if (!document) return std::unexpected(document.error());
     const std::size_t first_new = graph_.types.size();
     auto root = parse_type(*document, "");
     graph_.memory_bytes += estimate_memory(first_new, text);
@@ -125,7 +125,7 @@ class TypeParser {
     return needs_check(simple_name) ? name_problem(simple_name) : std::nullopt;
   }
 
-  tl::unexpected<Error> refuse(const std::string& cause) const {
+  std::unexpected<Error> refuse(const std::string& cause) const {
     return failure(std::errc::invalid_argument, path_.describe(cause));
   }
 
@@ -208,14 +208,14 @@ class TypeParser {
 
   // A name may be defined again in the same way, as happens when two imports embed the same type.
   Result<const Type*> parse_definition(const Json& json, Type& type, std::string_view space) {
-    if (const auto named = parse_names(json, type, space); !named) return tl::unexpected(named.error());
+    if (const auto named = parse_names(json, type, space); !named) return std::unexpected(named.error());
     if (const std::string* doc = text_of(json, "doc")) type.doc = *doc;
     const Definition* first = find_definition(type.name);
     if (!first) graph_.definitions[type.name].type = &type;
     const Result<void> body = type.kind == Kind::record        ? parse_fields(json, type)
                               : type.kind == Kind::enumeration ? parse_symbols(json, type)
                                                                : parse_size(json, type);
-    if (!body) return tl::unexpected(body.error());
+    if (!body) return std::unexpected(body.error());
     type.logical = logical_type_of(json, type);
     if (!first) {
       graph_.definitions[type.name].is_complete = true;
@@ -240,7 +240,7 @@ class TypeParser {
       return refuse(in_quotes(*text) + " is the name of a primitive type; choose another");
     }
     const auto aliases = parse_aliases(json);
-    if (!aliases) return tl::unexpected(aliases.error());
+    if (!aliases) return std::unexpected(aliases.error());
     for (const std::string& alias : *aliases) {
       Name name = shared_name(alias, type.name.space);
       if (const auto problem = problem_of(name.simple)) return refuse("the alias " + *problem);
@@ -294,7 +294,7 @@ class TypeParser {
     const Json* declaration = member_of(json, "type");
     if (!declaration) return refuse("the field needs \"type\"");
     const auto type = parse_type(*declaration, space);
-    if (!type) return tl::unexpected(type.error());
+    if (!type) return std::unexpected(type.error());
     field.type = *type;
     if (const std::string* doc = text_of(json, "doc")) field.doc = *doc;
     if (const Json* value = member_of(json, "default")) {
@@ -311,7 +311,7 @@ class TypeParser {
       }
     }
     auto aliases = parse_aliases(json);
-    if (!aliases) return tl::unexpected(aliases.error());
+    if (!aliases) return std::unexpected(aliases.error());
     field.aliases = std::move(*aliases);
     field.attributes = canonical_attributes(json, reserved_in_fields);
     return {};
@@ -383,7 +383,7 @@ Result<std::shared_ptr<const TypeGraph>> share_imports(std::span<const Import>& 
     layer->below = top;
     layer->files.assign(files.begin(), files.end());
     if (const auto parsed = TypeParser(*layer).parse_imports(files); !parsed)
-      return tl::unexpected(parsed.error());
+      return std::unexpected(parsed.error());
     shared.add(layer);
     top = layer;
   }
@@ -397,13 +397,13 @@ Result<std::unique_ptr<const TypeGraph>> parse_types(const Source& source) {
   std::span<const Import> imports = source.imports;
   if (source.shared) {
     auto below = share_imports(imports, *source.shared);
-    if (!below) return tl::unexpected(below.error());
+    if (!below) return std::unexpected(below.error());
     graph->below = *std::move(below);
   }
   TypeParser parser(*graph);
-  if (const auto parsed = parser.parse_imports(imports); !parsed) return tl::unexpected(parsed.error());
+  if (const auto parsed = parser.parse_imports(imports); !parsed) return std::unexpected(parsed.error());
   const auto root = parser.parse_root(source);
-  if (!root) return tl::unexpected(root.error());
+  if (!root) return std::unexpected(root.error());
   graph->root = *root;
   return std::unique_ptr<const TypeGraph>(std::move(graph));
 }

@@ -99,7 +99,7 @@ class GraphBuilder {
       references_.pop_front();
       reference.node->all_of[reference.index] = target_of(reference);
     }
-    if (error_) return tl::unexpected(std::move(*error_));
+    if (error_) return std::unexpected(std::move(*error_));
     return built_.at(documents.front().get());
   }
 
@@ -140,7 +140,7 @@ class GraphBuilder {
       const auto error =
           invalid_at(schema, "expected a schema, which is an object, true or false, but found " +
                                  excerpt(canonical_text(schema)));
-      return built_[&schema] = tolerate(error.value(), schema, outer ? outer->document : &schema);
+      return built_[&schema] = tolerate(error.error(), schema, outer ? outer->document : &schema);
     }
     const auto resource = resolver_.enter(schema, outer, (outer ? outer->document : &schema) != validated_);
     if (!resource) return fail(resource.error());

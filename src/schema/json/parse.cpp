@@ -33,7 +33,7 @@ class JsonSchema final : public Schema {
       if (auto added = add_document(as_standard_json(import.text), import.name); !added) return added;
     }
     const auto root = build_graph(documents_, nodes_, source.is_lenient);
-    if (!root) return tl::unexpected(root.error());
+    if (!root) return std::unexpected(root.error());
     root_ = *root;
     text_ = minified(own_text);
     canonical_form_ = canonical_text(*documents_.front());
@@ -82,7 +82,7 @@ class JsonSchema final : public Schema {
  private:
   Result<void> add_document(std::string_view json_text, std::string_view name) {
     auto document = read_document(json_text, name);
-    if (!document) return tl::unexpected(document.error());
+    if (!document) return std::unexpected(document.error());
     documents_.push_back(std::move(*document));
     return {};
   }
@@ -106,7 +106,7 @@ class JsonSchema final : public Schema {
 
 Result<SchemaPtr> parse(const Source& source) {
   auto parsed = std::make_shared<JsonSchema>();
-  if (const auto loaded = parsed->load(source); !loaded) return tl::unexpected(loaded.error());
+  if (const auto loaded = parsed->load(source); !loaded) return std::unexpected(loaded.error());
   return SchemaPtr(std::move(parsed));
 }
 

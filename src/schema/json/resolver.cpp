@@ -61,7 +61,7 @@ Result<const Resource*> Resolver::enter(const Value& schema, const Resource* out
   Draft draft = outer ? outer->draft : Draft::undeclared;
   if (const Value* uri = if_string(schema.find("$schema")); uri && (!outer || schema.find("$id"))) {
     const auto declared = draft_declared_by(*uri);
-    if (!declared && !is_lenient) return tl::unexpected(declared.error());
+    if (!declared && !is_lenient) return std::unexpected(declared.error());
     draft = declared.value_or(Draft::undeclared);
   }
   const Value* id = identifier_of(schema, draft, outer == nullptr);
@@ -79,7 +79,7 @@ Result<const Resource*> Resolver::add_resource(const Value& schema, const Resour
                                                std::string_view address, Draft draft) {
   const std::string_view name = split_fragment(schema.name).address;
   auto uri = absolute(schema, outer ? std::string_view(outer->uri) : name, address);
-  if (!uri) return tl::unexpected(uri.error());
+  if (!uri) return std::unexpected(uri.error());
   Resource& resource = resources_[&schema];
   resource = {&schema, outer ? outer->document : &schema, std::move(*uri), draft};
   by_document_and_uri_.try_emplace({resource.document, percent_decoded(resource.uri)}, &resource);
@@ -89,7 +89,7 @@ Result<const Resource*> Resolver::add_resource(const Value& schema, const Resour
   } else if (!outer) {
     // An import is also known by its name, both as it is and relative to the main document.
     const auto relative = absolute(schema, main_->uri, name);
-    if (!relative) return tl::unexpected(relative.error());
+    if (!relative) return std::unexpected(relative.error());
     by_import_name_.try_emplace(percent_decoded(name), &resource);
     by_uri_.try_emplace(percent_decoded(*relative), &resource);
     by_uri_.try_emplace(percent_decoded(name), &resource);
@@ -130,7 +130,7 @@ Result<const Resource*> Resolver::find_resource(const Value& reference, const Re
   const std::string_view address = split_fragment(reference.text).address;
   if (address.empty()) return &from;
   const auto resolved = absolute(reference, from.uri, address);
-  if (!resolved) return tl::unexpected(resolved.error());
+  if (!resolved) return std::unexpected(resolved.error());
   const std::string uri = percent_decoded(*resolved);
   if (const Resource* found = pointer_at(by_document_and_uri_, {from.document, uri})) return found;
   if (const Resource* found = pointer_at(by_import_name_, percent_decoded(address))) return found;
@@ -142,7 +142,7 @@ Result<const Resource*> Resolver::find_resource(const Value& reference, const Re
 
 Result<Target> Resolver::resolve(const Value& reference, const Resource& resource) {
   const auto found = find_resource(reference, resource);
-  if (!found) return tl::unexpected(found.error());
+  if (!found) return std::unexpected(found.error());
   const Value* root = (*found)->root;
   const std::string fragment = percent_decoded(split_fragment(reference.text).fragment);
   const bool is_pointer = fragment.empty() || fragment.starts_with('/');

@@ -97,7 +97,7 @@ std::string excerpt(std::string_view text) {
   return printable(text.substr(0, excerpt_bytes_max)) + (text.size() > excerpt_bytes_max ? "..." : "");
 }
 
-tl::unexpected<Error> invalid_at(const Value& value, const std::string& cause) {
+std::unexpected<Error> invalid_at(const Value& value, const std::string& cause) {
   return failure(std::errc::invalid_argument, place_of(value) + ": " + cause);
 }
 

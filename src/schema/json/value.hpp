@@ -54,6 +54,6 @@ std::string place_of(const Value& value);
 std::string excerpt(std::string_view text);
 
 // Returns the error for a schema that is invalid at this value.
-tl::unexpected<Error> invalid_at(const Value& value, const std::string& cause);
+std::unexpected<Error> invalid_at(const Value& value, const std::string& cause);
 
 }  // namespace bellwether::schema::json

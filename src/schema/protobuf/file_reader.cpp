@@ -85,7 +85,7 @@ Result<void> parse_any_text(std::string_view text, pb::FileDescriptorProto& file
   const std::string disguised = disguised_text(text);
   if (disguised == text) return plain;
   file = {};
-  return parse_text(disguised, file).map([&file] { reveal_allow_alias(file); });
+  return parse_text(disguised, file).transform([&file] { reveal_allow_alias(file); });
 }
 
 }  // namespace
@@ -104,7 +104,7 @@ Result<UnbuiltFile> read_file(std::string_view source, SchemaTotals& totals) {
   delete file.proto.release_source_code_info();
   if (result) result = check_descriptor_limits(file.proto, totals);
   if (result && !file.is_text) result = refuse_uninterpreted_options(file.proto);
-  if (!result) return tl::unexpected(result.error());
+  if (!result) return std::unexpected(result.error());
   if (file.is_text) {
     file.uncertain = move_map_entries(file.proto);
   } else {

@@ -74,7 +74,7 @@ class FileSet {
     while (find_import(file.name())) file.mutable_name()->push_back('_');
     begin_layer();
     layer_->memory_bytes += root_bytes_;
-    if (auto built = build(file, "", true); !built) return tl::unexpected(built.error());
+    if (auto built = build(file, "", true); !built) return std::unexpected(built.error());
     const pb::FileDescriptor* root = layer_->pool->FindFileByName(file.name());
     std::set<std::string_view> imported;
     collect_files(*root, imported);

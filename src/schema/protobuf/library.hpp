@@ -55,7 +55,7 @@ inline std::string excerpt(std::string_view text) {
   return printable(plain.substr(0, bytes_max)) + (plain.size() > bytes_max ? "..." : "");
 }
 
-inline tl::unexpected<Error> invalid(std::string what) {
+inline std::unexpected<Error> invalid(std::string what) {
   return failure(std::errc::invalid_argument, std::move(what));
 }
 

@@ -77,7 +77,7 @@ class ProtobufSchema final : public Schema {
 Result<CompiledFile> compile(const std::string& text, const Source& source, bool normalize) {
   SchemaTotals totals;
   auto file = read_file(text, totals);
-  if (!file) return tl::unexpected(file.error());
+  if (!file) return std::unexpected(file.error());
   Outline outline = outline_of_spelling(*file, text);
   DetachedOptions options = detach_options(file->proto);
   const bool has_moved = normalize && file->is_text && !move_map_entries(file->proto).empty();
@@ -85,10 +85,10 @@ Result<CompiledFile> compile(const std::string& text, const Source& source, bool
   auto built = build_with_imports(file->proto, source, totals);
   if (!built && source.is_lenient && import_all_references(file->proto, source.imports))
     built = build_with_imports(file->proto, source, totals);
-  if (!built) return tl::unexpected(built.error());
+  if (!built) return std::unexpected(built.error());
   ResolvedFile resolved;
   if (auto result = resolved.resolve(*built, file->proto, std::move(options), source.is_lenient); !result) {
-    return tl::unexpected(result.error());
+    return std::unexpected(result.error());
   }
   complete_outline(outline, resolved);
   const bool is_printed = !file->is_text || has_moved;
@@ -132,7 +132,7 @@ Result<CompiledFile> compile_printed_text(CompiledFile first, const Source& sour
 Result<SchemaPtr> parse(const Source& source) {
   auto file = compile(source.text, source, source.normalize);
   if (file && file->is_printed) file = compile_printed_text(std::move(*file), source);
-  if (!file) return tl::unexpected(file.error());
+  if (!file) return std::unexpected(file.error());
   return std::make_shared<const ProtobufSchema>(std::move(*file));
 }
 

@@ -33,8 +33,8 @@ Result<Interpreted> interpret(RawOptions& raw, pb::Message& target, const pb::De
   Result<std::vector<std::string>> texts;
   if (skipped) texts = write_options(raw.wire, types, budget);
   if (const auto excess = budget.excess()) return invalid("the reading of the file's options " + *excess);
-  if (!skipped) return tl::unexpected(skipped.error());
-  if (!texts) return tl::unexpected(texts.error());
+  if (!skipped) return std::unexpected(skipped.error());
+  if (!texts) return std::unexpected(texts.error());
   if (!target.ParsePartialFromString(raw.wire)) return invalid("an option is malformed");
   return Interpreted{*std::move(texts), *skipped};
 }

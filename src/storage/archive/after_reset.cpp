@@ -31,14 +31,14 @@ Result<void> end_archive_at(Index end, Archive& archive, Manifest& manifest, std
                       PackedWriter::usual_block_bytes);
   while (position < end) {
     const auto chunk = reader.read(position, end, limits::mib);
-    if (!chunk) return tl::unexpected(chunk.error());
+    if (!chunk) return std::unexpected(chunk.error());
     for (const StoredBatch& batch : chunk->batches) {
       if (auto added = writer.add(batch); !added) return added;
     }
     position = chunk->to;
   }
   if (writer.bytes() == 0) return {};
-  return writer.finish(end).map([&](const PackedFile& file) { manifest.files.push_back(file); });
+  return writer.finish(end).transform([&](const PackedFile& file) { manifest.files.push_back(file); });
 }
 
 void lower_cut(Cut& cut, const state::Tables& after) {
@@ -60,7 +60,7 @@ void lower_cut(Cut& cut, const state::Tables& after) {
 Result<void> fit_archive_after_reset(Folder& folder, StorageId id, const replication::StableState& log,
                                      std::uint64_t seed) {
   const auto archive = Archive::open(folder, id);
-  if (!archive) return tl::unexpected(archive.error());
+  if (!archive) return std::unexpected(archive.error());
   if (!(*archive)->manifest()) return {};
   Manifest next = *(*archive)->manifest();
   if (!ends_within(next, log.ballots())) {

@@ -26,7 +26,7 @@ std::set<std::uint64_t> ids_in(const Manifest& manifest) {
 
 Result<std::unique_ptr<Archive>> Archive::open(Folder& folder, StorageId log) {
   const auto names = folder.list();
-  if (!names) return tl::unexpected(names.error());
+  if (!names) return std::unexpected(names.error());
   std::unique_ptr<Archive> archive(new Archive(folder, log));
   const auto belongs = [](const std::string& name) {
     return name.ends_with(manifest_suffix) || name.ends_with(packed_suffix);
@@ -35,7 +35,7 @@ Result<std::unique_ptr<Archive>> Archive::open(Folder& folder, StorageId log) {
 
   std::array copies{archive->read_copy(0), archive->read_copy(1)};
   for (const auto& copy : copies) {
-    if (!copy && copy.error().code == std::errc::not_supported) return tl::unexpected(copy.error());
+    if (!copy && copy.error().code == std::errc::not_supported) return std::unexpected(copy.error());
   }
   const auto serial_of = [&](unsigned copy) { return copies[copy] ? copies[copy]->serial : 0; };
   const unsigned newer = serial_of(0) > serial_of(1) ? 0 : 1;
@@ -58,8 +58,8 @@ Result<std::unique_ptr<Archive>> Archive::open(Folder& folder, StorageId log) {
 // A killed process or a failed sync may have left the copy in the page cache alone.
 Result<Manifest> Archive::read_copy(unsigned copy) {
   const auto disk = folder_.open(manifest_name(copy));
-  if (!disk) return tl::unexpected(disk.error());
-  if (auto synced = (*disk)->sync(); !synced) return tl::unexpected(std::move(synced.error()));
+  if (!disk) return std::unexpected(disk.error());
+  if (auto synced = (*disk)->sync(); !synced) return std::unexpected(std::move(synced.error()));
   (*disk)->drop_cached();
   return read_section(**disk, 0, seed_).and_then(decode_manifest);
 }

@@ -117,7 +117,7 @@ Bytes encode_chunk(const ArchiveChunk& chunk) {
 
 Result<ArchiveChunk> decode_chunk(const Bytes& bytes) {
   const auto body = open_section(bytes, chunk_version);
-  if (!body) return tl::unexpected(body.error());
+  if (!body) return std::unexpected(body.error());
   FieldReader in(body->span());
   ArchiveChunk chunk{.from = in.take<Index>(),
                      .to = in.take<Index>(),
@@ -126,7 +126,7 @@ Result<ArchiveChunk> decode_chunk(const Bytes& bytes) {
                      .ballots = take_ballots(in),
                      .table = take_table(in)};
   auto batches = take_batches(in, *body);
-  if (!batches) return tl::unexpected(std::move(batches.error()));
+  if (!batches) return std::unexpected(std::move(batches.error()));
   chunk.batches = *std::move(batches);
   if (!is_in_order(chunk)) return failure(std::errc::bad_message, "archived batches are out of order");
   return chunk;

@@ -58,9 +58,9 @@ Result<PackedFile> PackedWriter::finish(Index to) {
   if (written) written = write_section(encode_usage(usage));
   if (written) written = write_section(timestamps_.encode());
   if (written) written = staged_->sync();
-  if (!written) return tl::unexpected(std::move(written.error()));
+  if (!written) return std::unexpected(std::move(written.error()));
   staged_->disk().drop_cached();
-  return staged_->commit().map([this] { return file_; });
+  return staged_->commit().transform([this] { return file_; });
 }
 
 Result<void> PackedWriter::write_back() {
@@ -73,7 +73,7 @@ Result<void> PackedWriter::write_back() {
 Result<void> PackedWriter::write_section(std::string_view body) {
   if (!staged_) {
     auto created = StagedFile::create(folder_, packed_name(file_.id));
-    if (!created) return tl::unexpected(std::move(created.error()));
+    if (!created) return std::unexpected(std::move(created.error()));
     staged_.emplace(*std::move(created));
   }
   const std::string section = seal_section(body, file_.seed + file_.bytes);
@@ -91,7 +91,7 @@ Result<void> PackedWriter::write_list(const std::vector<BlockRef>& blocks) {
 Result<Disk*> PackedReader::disk() {
   if (!disk_) {
     auto opened = folder_.open(packed_name(file_.id));
-    if (!opened) return tl::unexpected(std::move(opened.error()));
+    if (!opened) return std::unexpected(std::move(opened.error()));
     disk_ = *std::move(opened);
   }
   return disk_.get();
@@ -116,14 +116,14 @@ Result<Usage> PackedReader::usage() { return section(file_.usage_at).and_then(de
 
 Result<std::optional<TimestampIndex>> PackedReader::timestamps() {
   const auto usage_section = section(file_.usage_at);
-  if (!usage_section) return tl::unexpected(usage_section.error());
+  if (!usage_section) return std::unexpected(usage_section.error());
   const std::uint64_t position = file_.usage_at + usage_section->size() + section_overhead_bytes;
   if (position >= file_.bytes) return std::nullopt;
-  return section(position).map([](const Bytes& body) { return TimestampIndex::decode(body.span()); });
+  return section(position).transform([](const Bytes& body) { return TimestampIndex::decode(body.span()); });
 }
 
 Result<std::vector<BlockRef>> PackedReader::list(std::uint64_t position) {
-  return section(position).map([](const Bytes& body) {
+  return section(position).transform([](const Bytes& body) {
     std::vector<BlockRef> blocks;
     for (FieldReader in(body.span()); in.left() > 0;)
       blocks.push_back({in.take<std::uint64_t>(), in.take<std::uint64_t>(), in.take<std::uint64_t>()});
@@ -135,10 +135,10 @@ Result<PackedReader::Block> PackedReader::block(std::uint64_t position, const By
   auto body = open_first_section(loaded, file_.seed + position);
   const bool is_as_loaded = body.has_value();
   if (!is_as_loaded) body = section(position);
-  if (!body) return tl::unexpected(body.error());
+  if (!body) return std::unexpected(body.error());
   FieldReader in(body->span());
   auto batches = take_batches(in, *body);
-  if (!batches) return tl::unexpected(std::move(batches.error()));
+  if (!batches) return std::unexpected(std::move(batches.error()));
   return Block{*std::move(batches), body->size() + section_overhead_bytes, is_as_loaded};
 }
 
@@ -163,7 +163,7 @@ Result<ArchiveChunk> PackedReader::read(Index from, Index to, std::size_t bytes_
     if (!next) {
       // The damaged block may have more batches of the last entry.
       chunk.to = chunk.batches.empty() ? from : chunk.batches.back().index - 1;
-      if (chunk.to == from) return tl::unexpected(std::move(next.error()));
+      if (chunk.to == from) return std::unexpected(std::move(next.error()));
       std::erase_if(chunk.batches, [&](const StoredBatch& batch) { return batch.index > chunk.to; });
       return chunk;
     }

@@ -61,7 +61,7 @@ Result<void> Packer::commit() {
   BELLWETHER_ASSERT(after == files.end() || after->from >= position_);
   if (bytes() > 0) {
     const auto file = writer_.finish(position_);
-    if (!file) return tl::unexpected(file.error());
+    if (!file) return std::unexpected(file.error());
     files.insert(after, *file);
     raise_offsets(next_.next_offsets, writer_.next_offsets());
   }

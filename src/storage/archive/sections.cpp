@@ -22,7 +22,7 @@ Result<Bytes> open_section(const Bytes& section, std::uint64_t seed) {
   const std::string_view body = in.take_long_view();
   const auto sum = in.take<std::uint64_t>();
   if (!in.complete() || sum != Checksum::of(piece_of(body), seed))
-    return tl::unexpected(Error{LogError::damaged, "the checksum is wrong"});
+    return std::unexpected(Error{LogError::damaged, "the checksum is wrong"});
   return section.slice(sizeof(std::uint32_t), body.size());
 }
 
@@ -33,17 +33,17 @@ Result<Bytes> open_first_section(const Bytes& sections, std::uint64_t seed) {
 
 Result<Bytes> read_section(Disk& disk, std::uint64_t position, std::uint64_t seed) {
   const auto damaged = [&] {
-    return tl::unexpected(
+    return std::unexpected(
         Error{LogError::damaged, disk.name() + " is damaged at byte " + std::to_string(position)});
   };
   std::array<std::byte, sizeof(std::uint32_t)> length{};
-  if (auto read = disk.read(position, length); !read) return tl::unexpected(std::move(read.error()));
+  if (auto read = disk.read(position, length); !read) return std::unexpected(std::move(read.error()));
   const std::size_t bytes = load_little_endian<std::uint32_t>(length.data()) + section_overhead_bytes;
   if (position + bytes > disk.size()) return damaged();
   std::shared_ptr<std::byte[]> buffer(new std::byte[bytes]);
   const std::span<std::byte> space(buffer.get(), bytes);
   const auto filled = disk.read(position, space);
-  if (!filled) return tl::unexpected(filled.error());
+  if (!filled) return std::unexpected(filled.error());
   auto body = open_section(Bytes(std::move(buffer), space.first(*filled)), seed);
   if (!body) return damaged();
   return body;

@@ -85,7 +85,7 @@ void CheckpointBackfill::go_on() {
   reader_.read(replayed_->index() + 1, wanted_ + 1, limits::chunk_bytes,
                [this](Result<std::vector<EntryPtr>> read) {
                  background_.add([this, entries = std::move(read)] {
-                   const Result<void> done = entries ? replay(*entries) : tl::unexpected(entries.error());
+                   const Result<void> done = entries ? replay(*entries) : std::unexpected(entries.error());
                    done ? go_on() : rest(done.error());
                  });
                });
@@ -95,7 +95,7 @@ Result<void> CheckpointBackfill::begin_at_base() {
   replication::Checkpoint start;
   if (base_.index > 0) {
     auto stored = files_.checkpoints().read(base_.index);
-    if (!stored) return tl::unexpected(std::move(stored.error()));
+    if (!stored) return std::unexpected(std::move(stored.error()));
     start.state = std::move(stored->checkpoint.state);
     start.ballots = replication::BallotRuns({.index = base_.index, .ballot = base_.ballot});
   }

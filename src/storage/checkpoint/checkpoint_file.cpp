@@ -33,7 +33,7 @@ constexpr std::uint64_t file_bytes_max =
 constexpr std::size_t front_bytes_max = 1024 * limits::mib;
 constexpr std::size_t read_step_bytes = limits::mib;
 
-tl::unexpected<Error> broken(Index index, const std::string& why) {
+std::unexpected<Error> broken(Index index, const std::string& why) {
   return failure(std::errc::bad_message, checkpoint_name(index) + " cannot be used: " + why);
 }
 
@@ -109,7 +109,7 @@ Result<void> seal_what_was_written(StagedFile& file, std::vector<std::byte>& fro
   std::vector<std::byte> buffer(read_step_bytes);
   for (std::uint64_t at = front.size(); at < file.size();) {
     const auto count = file.disk().read(at, buffer);
-    if (!count) return tl::unexpected(count.error());
+    if (!count) return std::unexpected(count.error());
     if (*count == 0) break;
     sum.add(std::span(buffer).first(*count));
     read.add(std::span(buffer).first(*count));
@@ -126,7 +126,7 @@ Result<void> append_pieces(StagedFile& file, std::vector<std::byte>& front, cons
   written.add(contents.state);
   for (;;) {
     const auto bytes = contents.more();
-    if (!bytes) return tl::unexpected(bytes.error());
+    if (!bytes) return std::unexpected(bytes.error());
     if (bytes->empty()) break;
     const Piece piece = bytes->span();
     written.add(piece);
@@ -145,7 +145,7 @@ Result<StagedFile> stage(Folder& folder, StorageId log, const Contents& contents
   auto written = file->append(pieces);
   if (written && contents.more) written = append_pieces(*file, front, contents);
   if (written) written = file->sync();
-  if (!written) return tl::unexpected(std::move(written.error()));
+  if (!written) return std::unexpected(std::move(written.error()));
   return file;
 }
 
@@ -162,7 +162,7 @@ std::optional<replication::BallotRuns> decode_runs(std::span<const std::byte> by
     if (in.take<std::uint32_t>() != 0) return {};
     runs.push_back(run);
   }
-  replication::BallotRuns::Base base{};  // braces: GCC 12 leaves a nested class without them as it was
+  replication::BallotRuns::Base base{};
   if (has_base) {
     if (runs.empty()) return {};
     base = {.index = runs.front().first, .ballot = runs.front().ballot};
@@ -246,23 +246,23 @@ Result<std::optional<StagedFile>> stage_settled(Folder& folder, StorageId log, I
   const replication::BallotRuns ballots = stored->front().ballots;
   const replication::Snapshot snapshot = snapshot_in(*std::move(stored));
   auto file = stage(folder, log, contents_of(snapshot, ballots, false));
-  if (!file) return tl::unexpected(std::move(file.error()));
+  if (!file) return std::unexpected(std::move(file.error()));
   return std::optional(*std::move(file));
 }
 
 Result<void> write_checkpoint(Folder& folder, StorageId log, const EncodedCheckpoint& checkpoint) {
   auto file = stage_checkpoint(folder, log, checkpoint);
-  return file ? file->commit() : tl::unexpected(std::move(file.error()));
+  return file ? file->commit() : std::unexpected(std::move(file.error()));
 }
 
 Result<void> write_checkpoint(Folder& folder, StorageId log, const BaseCheckpoint& checkpoint) {
   auto file = stage_checkpoint(folder, log, checkpoint);
-  return file ? file->commit() : tl::unexpected(std::move(file.error()));
+  return file ? file->commit() : std::unexpected(std::move(file.error()));
 }
 
 Result<std::vector<Index>> list_checkpoints(Folder& folder) {
   const auto names = folder.list();
-  if (!names) return tl::unexpected(names.error());
+  if (!names) return std::unexpected(names.error());
   std::vector<Index> found;
   for (const std::string& name : *names) {
     if (const auto index = number_in_name(name, checkpoint_suffix)) found.push_back(*index);
@@ -273,7 +273,7 @@ Result<std::vector<Index>> list_checkpoints(Folder& folder) {
 
 Result<void> remove_checkpoints_after(Folder& folder, Index last) {
   const auto all = list_checkpoints(folder);
-  if (!all) return tl::unexpected(all.error());
+  if (!all) return std::unexpected(all.error());
   for (const Index index : *all) {
     if (index <= last) continue;
     if (auto removed = folder.remove(checkpoint_name(index)); !removed) return removed;
@@ -292,7 +292,7 @@ std::uint64_t staged_checkpoint_bytes(Folder& folder) {
 
 Result<StoredCheckpoint> read_checkpoint(Folder& folder, StorageId log, Index index) {
   auto file = open_checked(folder, log, index);
-  if (!file) return tl::unexpected(std::move(file.error()));
+  if (!file) return std::unexpected(std::move(file.error()));
   CheckpointFront front = file->front();
   auto state = replication::decoded_state_of(snapshot_in(*std::move(file)));
   if (!state) return broken(index, state.error().what);
@@ -303,7 +303,7 @@ Result<StoredCheckpoint> read_checkpoint(Folder& folder, StorageId log, Index in
 
 Result<replication::SnapshotPtr> read_snapshot(Folder& folder, StorageId log, Index index) {
   auto file = open_checked(folder, log, index);
-  if (!file) return tl::unexpected(std::move(file.error()));
+  if (!file) return std::unexpected(std::move(file.error()));
   return std::make_shared<const replication::Snapshot>(snapshot_in(*std::move(file)));
 }
 

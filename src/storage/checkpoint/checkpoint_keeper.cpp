@@ -83,7 +83,7 @@ void CheckpointKeeper::on_durable(RecordNumber upto) {
 void CheckpointKeeper::write(const Waiting& waiting) {
   const Index index = waiting.checkpoint.index;
   auto file = stage_checkpoint(folder_, log_, waiting.checkpoint);
-  const Result<void> written = file ? name(*file, index) : tl::unexpected(file.error());
+  const Result<void> written = file ? name(*file, index) : std::unexpected(file.error());
   if (written) {
     map_.set_checkpoint(index);
     remove_surplus();
@@ -97,7 +97,7 @@ void CheckpointKeeper::write(const Waiting& waiting) {
 
 Result<void> CheckpointKeeper::write_earlier(const EncodedCheckpoint& checkpoint) {
   auto file = stage_checkpoint(folder_, log_, checkpoint);
-  return file ? name(*file, checkpoint.index) : tl::unexpected(std::move(file.error()));
+  return file ? name(*file, checkpoint.index) : std::unexpected(std::move(file.error()));
 }
 
 // 0: it failed some time ago.
@@ -138,7 +138,7 @@ Result<void> CheckpointKeeper::write_base(const replication::SnapshotPtr& base) 
   }
   if (is_there && open_checked(folder_, log_, base->index)) return {};
   auto file = stage_checkpoint(folder_, log_, BaseCheckpoint{base});
-  if (!file) return tl::unexpected(std::move(file.error()));
+  if (!file) return std::unexpected(std::move(file.error()));
   if (auto named = name(*file, base->index); !named) return named;
   const std::scoped_lock lock(mutex_);
   made_base_ = base->index;
@@ -173,7 +173,7 @@ void CheckpointKeeper::on_base_durable(Index base) {
 // tells a start so, and the checkpoints that records before this one name are about to go.
 Result<void> CheckpointKeeper::settle(Index base) {
   auto file = stage_settled(folder_, log_, base);
-  if (!file) return tl::unexpected(std::move(file.error()));
+  if (!file) return std::unexpected(std::move(file.error()));
   return *file ? name(**file, base) : Result<void>();
 }
 

@@ -15,17 +15,17 @@ namespace {
 constexpr std::uint64_t state_block_bytes = 256 * limits::kib;
 constexpr std::uint64_t blocks_at_once = 16;
 
-tl::unexpected<Error> not_as_written(Index index) {
+std::unexpected<Error> not_as_written(Index index) {
   return failure(std::errc::bad_message, checkpoint_name(index) + " cannot be used: it fails its checksum");
 }
 
 Result<std::vector<std::byte>> read_front(Disk& disk, Index index) {
   std::vector<std::byte> bytes(side_header_bytes);
-  if (const auto read = disk.read(0, bytes); !read) return tl::unexpected(read.error());
+  if (const auto read = disk.read(0, bytes); !read) return std::unexpected(read.error());
   const auto all = checkpoint_front_bytes(index, bytes, disk.size());
-  if (!all) return tl::unexpected(all.error());
+  if (!all) return std::unexpected(all.error());
   bytes.resize(*all);
-  if (const auto read = disk.read(0, bytes); !read) return tl::unexpected(read.error());
+  if (const auto read = disk.read(0, bytes); !read) return std::unexpected(read.error());
   return bytes;
 }
 
@@ -33,11 +33,11 @@ Result<std::vector<std::byte>> read_front(Disk& disk, Index index) {
 
 Result<StateFile> StateFile::open(Folder& folder, StorageId log, Index index) {
   auto disk = folder.open(checkpoint_name(index));
-  if (!disk) return tl::unexpected(std::move(disk.error()));
+  if (!disk) return std::unexpected(std::move(disk.error()));
   auto front_bytes = read_front(**disk, index);
-  if (!front_bytes) return tl::unexpected(std::move(front_bytes.error()));
+  if (!front_bytes) return std::unexpected(std::move(front_bytes.error()));
   auto front = decode_checkpoint_front(log, index, *front_bytes, (*disk)->size());
-  if (!front) return tl::unexpected(std::move(front.error()));
+  if (!front) return std::unexpected(std::move(front.error()));
   return StateFile(*std::move(disk), index, *std::move(front), *std::move(front_bytes));
 }
 
@@ -59,7 +59,7 @@ Result<std::span<const std::byte>> StateFile::read_block(std::uint64_t block, st
   const std::uint64_t from = block * state_block_bytes;
   const auto bytes = into.first(std::min(state_block_bytes, front_.state_bytes - from));
   const auto count = disk_->read(front_.state_at + from, bytes);
-  if (!count) return tl::unexpected(count.error());
+  if (!count) return std::unexpected(count.error());
   if (*count < bytes.size()) return not_as_written(index_);
   return bytes;
 }
@@ -70,7 +70,7 @@ Result<bool> StateFile::check_some() {
   for (std::uint64_t i = 0; i < blocks_at_once && block_sums_.size() < block_count(); ++i) {
     const std::uint64_t block = block_sums_.size();
     const auto bytes = read_block(block, buffer);
-    if (!bytes) return tl::unexpected(bytes.error());
+    if (!bytes) return std::unexpected(bytes.error());
     if (block * state_block_bytes < state::logs_front_bytes_max)
       state_front_.insert(state_front_.end(), bytes->begin(), bytes->end());
     sum_->add(*bytes);
@@ -102,7 +102,7 @@ Result<Bytes> StateFile::read(std::uint64_t position, std::uint64_t count) {
       std::make_shared<std::vector<std::byte>>(std::min(end * state_block_bytes, front_.state_bytes) - from);
   for (std::uint64_t block = first; block < end; ++block) {
     const auto bytes = read_block(block, std::span(*buffer).subspan((block - first) * state_block_bytes));
-    if (!bytes) return tl::unexpected(bytes.error());
+    if (!bytes) return std::unexpected(bytes.error());
     if (Checksum::of(*bytes, block) != block_sums_[block]) return not_as_written(index_);
   }
   return Bytes(buffer, std::span(*buffer).subspan(position - from, count));
@@ -112,7 +112,7 @@ Result<StateFile> open_checked(Folder& folder, StorageId log, Index index) {
   auto file = StateFile::open(folder, log, index);
   while (file) {
     const auto is_whole = file->check_some();
-    if (!is_whole) return tl::unexpected(is_whole.error());
+    if (!is_whole) return std::unexpected(is_whole.error());
     if (*is_whole) break;
   }
   return file;

@@ -18,7 +18,7 @@ Result<bool> StateFiles::prepare(Index index) {
   auto found = find(index);
   if (found == open_.end()) {
     auto file = StateFile::open(folder_, log_, index);
-    if (!file) return tl::unexpected(std::move(file.error()));
+    if (!file) return std::unexpected(std::move(file.error()));
     if (open_.size() >= open_max) open_.pop_front();
     open_.push_back({.index = index, .file = *std::move(file)});
   } else {

@@ -11,7 +11,7 @@ namespace bellwether::storage {
 
 namespace {
 
-tl::unexpected<Error> lacks_entry(Index index) {
+std::unexpected<Error> lacks_entry(Index index) {
   return failure(std::errc::invalid_argument, "this node does not have entry " + std::to_string(index));
 }
 
@@ -68,7 +68,7 @@ Result<ArchiveChunk> BatchSource::read_archive(const Manifest& manifest, Index f
 Result<ArchiveChunk> BatchSource::read_log(const Cut& cut, const state::LiveTable& table, Index from,
                                            Index to, std::size_t bytes_max) {
   const auto ballots = ballots_from(from);
-  if (!ballots) return tl::unexpected(ballots.error());
+  if (!ballots) return std::unexpected(ballots.error());
   const auto found = files_.map().holding(from + 1);
   if (!found || found->place.live_end <= from + 1) return lacks_entry(from + 1);
   ArchiveChunk chunk{.from = from, .to = std::min({to, found->place.live_end - 1, ballots->last()})};
@@ -91,7 +91,7 @@ Result<ArchiveChunk> BatchSource::read_log(const Cut& cut, const state::LiveTabl
   }
 
   auto read = read_entries(from, chunk.to, bytes_max);
-  if (!read) return tl::unexpected(std::move(read.error()));
+  if (!read) return std::unexpected(std::move(read.error()));
   chunk.to = from;
   for (const EntryPtr& entry : read->entries) {
     if (!ballots->has(++chunk.to, entry->ballot)) return lacks_entry(chunk.to);
@@ -107,7 +107,7 @@ Result<replication::BallotRuns> BatchSource::ballots_from(Index from) {
   if (ballots.base().index > from) {
     if (before_base_.last() != ballots.base().index) {
       const auto base = open_checked(files_.folder(), files_.id(), ballots.base().index);
-      if (!base) return tl::unexpected(base.error());
+      if (!base) return std::unexpected(base.error());
       before_base_ = base->front().ballots;
     }
     ballots = before_base_;
@@ -163,7 +163,7 @@ Result<bool> BatchSource::scan(const SegmentPlace& segment, Index from) {
   auto read = read_entries(scan_.position, segment.live_end - 1, chunk_bytes_);
   if (!read) {
     scan_ = {};
-    return tl::unexpected(std::move(read.error()));
+    return std::unexpected(std::move(read.error()));
   }
   for (const EntryPtr& entry : read->entries) {
     scan_.tally.add(++scan_.position, *entry, read->offset);

@@ -42,7 +42,7 @@ Result<PackingJob::State> PackingJob::step(Pace pace) {
     unasked_.insert(unasked_.end(), 3, view.sender);
   } else if (extends_ && position() >= view.settled) {
     // The snapshot for which this job began has been given up.
-    return packer_.commit().map([] { return State::done; });
+    return packer_.commit().transform([] { return State::done; });
   }
   return ask_next();
 }
@@ -52,10 +52,10 @@ bool PackingJob::is_catching_up() const { return extends_ && context_.view.await
 Result<PackingJob::State> PackingJob::add(const ArchiveChunk& chunk, Pace pace) {
   missing_.reset();
   if (auto added = packer_.add(chunk, context_.view.table, pace); !added)
-    return tl::unexpected(std::move(added.error()));
+    return std::unexpected(std::move(added.error()));
   const bool is_full = extends_ && packer_.bytes() >= context_.options.segment_bytes;
   if (position() < to_ && !is_full) return State::working;
-  return packer_.commit().map([] { return State::done; });
+  return packer_.commit().transform([] { return State::done; });
 }
 
 Result<PackingJob::State> PackingJob::ask_next() {

@@ -29,7 +29,7 @@ Result<fs::path> clean_path(const fs::path& path) {
   return clean.has_filename() ? clean : clean.parent_path();
 }
 
-tl::unexpected<Error> in_use(const fs::path& directory) {
+std::unexpected<Error> in_use(const fs::path& directory) {
   const auto holder = read_whole_file(directory / "lock");
   const std::string who =
       holder && !holder->empty() ? " by process " + *holder : std::string(" by another process");
@@ -67,7 +67,7 @@ Result<FileHandle> lock_directory(const fs::path& directory) {
   }
   if (!is_same_file(*lock, path)) return in_use(directory);
   if (auto written = write_process_id(*lock, path); !written)
-    return tl::unexpected(std::move(written.error()));
+    return std::unexpected(std::move(written.error()));
   return lock;
 }
 
@@ -80,7 +80,7 @@ Result<fs::path> free_name(const fs::path& wanted) {
   return name;
 }
 
-tl::unexpected<Error> cannot_tell(const fs::path& file, const Error& why) {
+std::unexpected<Error> cannot_tell(const fs::path& file, const Error& why) {
   return failure(why.code, "cannot read this node's identity from " + file.string() + ": " + why.what);
 }
 
@@ -89,7 +89,7 @@ Result<std::optional<Decoded>> read_sealed(const fs::path& directory, const std:
                                            Result<Decoded> (*decode)(std::string_view)) {
   PosixFolder folder(directory);
   const auto text = read_text(folder, file);
-  if (!text) return tl::unexpected(text.error());
+  if (!text) return std::unexpected(text.error());
   if (!*text) return std::nullopt;
   auto decoded = decode(**text);
   if (decoded) return *std::move(decoded);
@@ -106,9 +106,9 @@ Result<bool> is_there(const fs::path& path) {
 // Never over something that was moved before.
 Result<void> move_if_there(const fs::path& from, const fs::path& to) {
   const auto is_to_move = is_there(from);
-  if (!is_to_move) return tl::unexpected(is_to_move.error());
+  if (!is_to_move) return std::unexpected(is_to_move.error());
   const auto was_moved = is_there(to);
-  if (!was_moved) return tl::unexpected(was_moved.error());
+  if (!was_moved) return std::unexpected(was_moved.error());
   if (!*is_to_move || *was_moved) return {};
   if (::rename(from.c_str(), to.c_str()) != 0) return system_failure("rename to " + to.string(), from);
   return {};
@@ -140,7 +140,7 @@ std::vector<std::string> verify_names(const fs::path& directory) {
       const bool is_missing = text.error().code == std::errc::no_such_file_or_directory;
       if (is_needed || !is_missing) problems.push_back(text.error().what);
     } else if (const auto decoded = decode(*text); !decoded) {
-      problems.push_back(cannot_tell(directory / name, decoded.error()).value().what);
+      problems.push_back(cannot_tell(directory / name, decoded.error()).error().what);
     }
   };
   check(identity_name, true, decode_identity);
@@ -150,11 +150,11 @@ std::vector<std::string> verify_names(const fs::path& directory) {
 
 Result<DataDirectory> DataDirectory::open(const fs::path& path) {
   const auto clean = clean_path(path);
-  if (!clean) return tl::unexpected(clean.error());
+  if (!clean) return std::unexpected(clean.error());
   if (auto created = make_private_directory(*clean); !created)
-    return tl::unexpected(std::move(created.error()));
+    return std::unexpected(std::move(created.error()));
   auto lock = lock_directory(*clean);
-  if (!lock) return tl::unexpected(std::move(lock.error()));
+  if (!lock) return std::unexpected(std::move(lock.error()));
   return DataDirectory(*clean, *std::move(lock));
 }
 
@@ -206,14 +206,14 @@ Result<void> DataDirectory::move_log_to(const fs::path& folder) const {
 
 Result<fs::path> DataDirectory::set_contents_aside(const Rejoin& rejoin) {
   const fs::path aside = path_ / rejoin.aside;
-  if (auto moved = move_log_to(aside); !moved) return tl::unexpected(std::move(moved.error()));
+  if (auto moved = move_log_to(aside); !moved) return std::unexpected(std::move(moved.error()));
   std::error_code error;
   fs::remove_all(log_path(), error);  // only if one had been moved before
   if (error) return failure(error, "cannot remove " + log_path().string() + ": " + error.message());
   if (auto moved = move_if_there(path_ / identity_name, aside / identity_name); !moved)
-    return tl::unexpected(std::move(moved.error()));
+    return std::unexpected(std::move(moved.error()));
   for (const fs::path& changed : {aside, path_}) {
-    if (auto synced = sync_directory(changed); !synced) return tl::unexpected(std::move(synced.error()));
+    if (auto synced = sync_directory(changed); !synced) return std::unexpected(std::move(synced.error()));
   }
   return aside;
 }
@@ -223,15 +223,15 @@ Result<fs::path> DataDirectory::set_contents_aside(const Rejoin& rejoin) {
 Result<fs::path> DataDirectory::set_aside(const std::string& suffix, const std::optional<Identity>& former) {
   const fs::path inside = path_ / free_aside_name(former ? former->id : nobody);
   if (former) {
-    if (auto written = write_identity(*former); !written) return tl::unexpected(std::move(written.error()));
+    if (auto written = write_identity(*former); !written) return std::unexpected(std::move(written.error()));
   }
-  if (auto moved = move_log_to(inside); !moved) return tl::unexpected(std::move(moved.error()));
+  if (auto moved = move_log_to(inside); !moved) return std::unexpected(std::move(moved.error()));
   PosixFolder folder(inside);
   auto kept = former ? replace_text(folder, identity_name, encode_identity(*former))
                      : move_if_there(path_ / identity_name, inside / identity_name);
-  if (!kept) return tl::unexpected(std::move(kept.error()));
+  if (!kept) return std::unexpected(std::move(kept.error()));
   for (const fs::path& changed : {inside, path_}) {
-    if (auto synced = sync_directory(changed); !synced) return tl::unexpected(std::move(synced.error()));
+    if (auto synced = sync_directory(changed); !synced) return std::unexpected(std::move(synced.error()));
   }
   const auto outside = free_name(path_.string() + "." + suffix);
   const bool is_outside = outside && ::rename(inside.c_str(), outside->c_str()) == 0;

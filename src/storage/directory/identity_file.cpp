@@ -53,7 +53,7 @@ Result<Identity> decode_identity(std::string_view text) {
   auto object = open_sealed_json(text, format_version);
   if (!object && object.error().code == std::errc::not_supported)
     object = open_sealed_json(text, format_version_with_dated_epoch);
-  if (!object) return tl::unexpected(object.error());
+  if (!object) return std::unexpected(object.error());
   JsonFields fields(*object);
   Identity identity{.cluster = fields.text("cluster"),
                     .key = fields.text("key"),
@@ -64,7 +64,7 @@ Result<Identity> decode_identity(std::string_view text) {
                     .contacts = fields.contacts("contacts"),
                     .is_closed = fields.flag("closed")};
   const auto membership = membership_from(fields.text("membership"));
-  if (auto whole = fields.check(); !whole) return tl::unexpected(std::move(whole.error()));
+  if (auto whole = fields.check(); !whole) return std::unexpected(std::move(whole.error()));
   if (!membership) return damaged_json("its membership is invalid");
   identity.membership = *membership;
   return identity;

@@ -23,14 +23,14 @@ std::string encode_rejoin(const Rejoin& rejoin) {
 
 Result<Rejoin> decode_rejoin(std::string_view text) {
   const auto object = open_sealed_json(text, rejoin_version);
-  if (!object) return tl::unexpected(object.error());
+  if (!object) return std::unexpected(object.error());
   JsonFields fields(*object);
   Rejoin rejoin{.token = fields.text("token"),
                 .old = NodeId{fields.count("old")},
                 .cluster = fields.text("cluster"),
                 .contacts = fields.contacts("contacts"),
                 .aside = fields.text("aside")};
-  if (auto whole = fields.check(); !whole) return tl::unexpected(std::move(whole.error()));
+  if (auto whole = fields.check(); !whole) return std::unexpected(std::move(whole.error()));
   return rejoin;
 }
 

@@ -31,7 +31,7 @@ Result<json> open_sealed_json(std::string_view text, std::uint64_t format) {
   JsonFields outer(object);
   const std::uint64_t found = outer.count("format");
   const std::uint64_t sum = outer.count("sum");
-  if (auto whole = outer.check(); !whole) return tl::unexpected(std::move(whole.error()));
+  if (auto whole = outer.check(); !whole) return std::unexpected(std::move(whole.error()));
   if (found != format) {
     return failure(std::errc::not_supported, "it has format " + std::to_string(found) +
                                                  ", this program reads " + std::to_string(format));
@@ -42,7 +42,7 @@ Result<json> open_sealed_json(std::string_view text, std::uint64_t format) {
   return object;
 }
 
-tl::unexpected<Error> damaged_json(const std::string& what) {
+std::unexpected<Error> damaged_json(const std::string& what) {
   return failure(std::errc::bad_message, "it is damaged (" + what + ")");
 }
 

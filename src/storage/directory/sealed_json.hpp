@@ -18,7 +18,7 @@ namespace bellwether::storage {
 std::string seal_json(nlohmann::json fields, std::uint64_t format);
 Result<nlohmann::json> open_sealed_json(std::string_view text, std::uint64_t format);
 
-tl::unexpected<Error> damaged_json(const std::string& what);
+std::unexpected<Error> damaged_json(const std::string& what);
 
 // Reads typed fields of one object; remembers the first one that is missing or of another type.
 class JsonFields {

@@ -16,7 +16,7 @@ FileHandle::~FileHandle() {
   if (descriptor_ >= 0) ::close(descriptor_);
 }
 
-tl::unexpected<Error> system_failure(std::string_view action, const std::filesystem::path& path) {
+std::unexpected<Error> system_failure(std::string_view action, const std::filesystem::path& path) {
   const std::error_code code(errno, std::generic_category());
   return failure(code, "cannot " + std::string(action) + " " + path.string() + ": " + code.message());
 }
@@ -29,14 +29,14 @@ Result<FileHandle> open_file(const std::filesystem::path& path, int flags, mode_
 
 Result<void> sync_directory(const std::filesystem::path& directory) {
   const auto handle = open_file(directory.empty() ? "." : directory, O_RDONLY | O_DIRECTORY);
-  if (!handle) return tl::unexpected(handle.error());
+  if (!handle) return std::unexpected(handle.error());
   if (::fsync(handle->get()) != 0) return system_failure("sync", directory);
   return {};
 }
 
 Result<std::string> read_whole_file(const std::filesystem::path& path) {
   const auto file = open_file(path, O_RDONLY);
-  if (!file) return tl::unexpected(file.error());
+  if (!file) return std::unexpected(file.error());
   std::string text;
   std::array<char, 4096> part;
   for (;;) {

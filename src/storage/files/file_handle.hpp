@@ -29,7 +29,7 @@ class FileHandle {
 };
 
 // A failure out of errno, worded as "cannot ACTION PATH: REASON".
-tl::unexpected<Error> system_failure(std::string_view action, const std::filesystem::path& path);
+std::unexpected<Error> system_failure(std::string_view action, const std::filesystem::path& path);
 
 Result<FileHandle> open_file(const std::filesystem::path& path, int flags, mode_t mode = 0);
 

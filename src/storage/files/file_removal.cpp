@@ -73,7 +73,7 @@ Result<void> FileRemover::remove(const std::filesystem::path& path) {
   if (bytes <= freed_at_once_bytes_max || !wait_until_only_descriptor(file->get())) return {};
   if (is_disk_nearly_full(file->get())) return {};
   // A power cut must not bring the name back with a part of the bytes.
-  return sync_directory(path.parent_path()).map([&] { add({*std::move(file), bytes}); });
+  return sync_directory(path.parent_path()).transform([&] { add({*std::move(file), bytes}); });
 }
 
 // A file that finds no place in the queue is closed, which frees it at once.

@@ -11,7 +11,7 @@ Result<Bytes> read_to_send(Disk& disk, std::uint64_t position, std::size_t count
   std::shared_ptr<std::byte[]> buffer = new_transfer_buffer(count);
   const std::span<std::byte> space(buffer.get(), count);
   const auto filled = disk.read(position, space);
-  if (!filled) return tl::unexpected(filled.error());
+  if (!filled) return std::unexpected(filled.error());
   return Bytes(std::move(buffer), space.first(*filled));
 }
 
@@ -20,7 +20,7 @@ Result<Bytes> FileWindow::view(std::uint64_t position, std::size_t count) {
   count = static_cast<std::size_t>(std::min<std::uint64_t>(count, file_bytes_ - position));
   const bool inside = position >= begin_ && position + count <= begin_ + window_.size();
   if (!inside) {
-    if (auto filled = fill(position, count); !filled) return tl::unexpected(std::move(filled.error()));
+    if (auto filled = fill(position, count); !filled) return std::unexpected(std::move(filled.error()));
   }
   return window_.slice(static_cast<std::size_t>(position - begin_), count);
 }
@@ -30,7 +30,7 @@ Result<void> FileWindow::fill(std::uint64_t position, std::size_t count) {
   std::shared_ptr<std::byte[]> buffer(new std::byte[bytes]);
   const std::span<std::byte> space(buffer.get(), static_cast<std::size_t>(bytes));
   const auto filled = disk_.read(position, space);
-  if (!filled) return tl::unexpected(filled.error());
+  if (!filled) return std::unexpected(filled.error());
   if (*filled != space.size())
     return failure(std::errc::io_error, disk_.name() + " became shorter while it was read");
   begin_ = position;

@@ -30,30 +30,30 @@ Error as_disk_failure(Error error) {
 
 Result<void> replace_file(Folder& folder, const std::string& file, std::span<const Piece> pieces) {
   auto staged = StagedFile::create(folder, file);
-  if (!staged) return tl::unexpected(std::move(staged.error()));
+  if (!staged) return std::unexpected(std::move(staged.error()));
   if (auto written = staged->append(pieces); !written) return written;
   return staged->commit();
 }
 
 Result<std::vector<std::byte>> read_file(Folder& folder, const std::string& file, std::uint64_t bytes_max) {
   const auto disk = folder.open(file);
-  if (!disk) return tl::unexpected(disk.error());
+  if (!disk) return std::unexpected(disk.error());
   if ((*disk)->size() > bytes_max)
     return failure(std::errc::file_too_large, (*disk)->name() + " is too large");
   std::vector<std::byte> bytes((*disk)->size());
   const auto filled = (*disk)->read(0, bytes);
-  if (!filled) return tl::unexpected(filled.error());
+  if (!filled) return std::unexpected(filled.error());
   bytes.resize(*filled);
   return bytes;
 }
 
 Result<std::optional<std::string>> read_text(Folder& folder, const std::string& file) {
   constexpr std::uint64_t bytes_max = 1024 * 1024;
-  if (auto synced = folder.sync(); !synced) return tl::unexpected(std::move(synced.error()));
+  if (auto synced = folder.sync(); !synced) return std::unexpected(std::move(synced.error()));
   const auto bytes = read_file(folder, file, bytes_max);
   if (bytes) return std::string(reinterpret_cast<const char*>(bytes->data()), bytes->size());
   if (bytes.error().code == std::errc::no_such_file_or_directory) return std::nullopt;
-  return tl::unexpected(bytes.error());
+  return std::unexpected(bytes.error());
 }
 
 Result<void> replace_text(Folder& folder, const std::string& file, std::string_view text) {

@@ -27,7 +27,7 @@ std::error_code make_error_code(LogError error) {
   return {static_cast<int>(error), category};
 }
 
-tl::unexpected<Error> damaged_log(const std::string& where, const std::string& what) {
+std::unexpected<Error> damaged_log(const std::string& where, const std::string& what) {
   return failure(
       std::errc::bad_message,
       "the log " + where + " is damaged: " + what +

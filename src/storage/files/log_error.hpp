@@ -17,7 +17,7 @@ enum class LogError {
 };
 
 std::error_code make_error_code(LogError error);
-tl::unexpected<Error> damaged_log(const std::string& where, const std::string& what);
+std::unexpected<Error> damaged_log(const std::string& where, const std::string& what);
 
 }  // namespace bellwether::storage
 

@@ -72,7 +72,7 @@ Result<std::unique_ptr<PosixDisk>> PosixDisk::create(const std::filesystem::path
 
 Result<std::unique_ptr<PosixDisk>> PosixDisk::open_with(const std::filesystem::path& path, int flags) {
   auto file = open_file(path, flags, 0600);
-  if (!file) return tl::unexpected(file.error());
+  if (!file) return std::unexpected(file.error());
   struct stat status {};
   if (::fstat(file->get(), &status) != 0) return system_failure("look at", path);
   const auto size = static_cast<std::uint64_t>(status.st_size);

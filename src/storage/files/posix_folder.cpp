@@ -24,15 +24,15 @@ Result<std::vector<std::string>> PosixFolder::list() {
 Result<std::unique_ptr<Disk>> PosixFolder::open(const std::string& file) {
   auto disk =
       access_ == Access::read_only ? PosixDisk::open_to_read(path_ / file) : PosixDisk::open(path_ / file);
-  if (!disk) return tl::unexpected(std::move(disk.error()));
+  if (!disk) return std::unexpected(std::move(disk.error()));
   if (access_ == Access::sparse) (*disk)->keep_sparse();
   return *std::move(disk);
 }
 
 Result<std::unique_ptr<Disk>> PosixFolder::create(const std::string& file) {
-  if (auto may = check_writable(file); !may) return tl::unexpected(std::move(may.error()));
+  if (auto may = check_writable(file); !may) return std::unexpected(std::move(may.error()));
   auto disk = PosixDisk::create(path_ / file);
-  if (!disk) return tl::unexpected(std::move(disk.error()));
+  if (!disk) return std::unexpected(std::move(disk.error()));
   if (access_ == Access::sparse) (*disk)->keep_sparse();
   return *std::move(disk);
 }

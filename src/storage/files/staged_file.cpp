@@ -16,7 +16,7 @@ Result<StagedFile> StagedFile::create(Folder& folder, const std::string& file) {
   static std::atomic<std::uint64_t> last_number{0};
   std::string staging_name = file + "." + std::to_string(++last_number) + std::string(staging_suffix);
   auto disk = folder.create(staging_name);
-  if (!disk) return tl::unexpected(std::move(disk.error()));
+  if (!disk) return std::unexpected(std::move(disk.error()));
   return StagedFile(folder, file, std::move(staging_name), *std::move(disk));
 }
 

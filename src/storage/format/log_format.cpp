@@ -64,7 +64,7 @@ Ballot decode_ballot(const std::byte* from) {
 Result<replication::Record> decode_append(const Bytes& payload) {
   const Index index = load_little_endian<std::uint64_t>(payload.data());
   auto entry = parse_entry(index, payload.slice(index_bytes, payload.size() - index_bytes));
-  if (!entry) return tl::unexpected(std::move(entry.error()));
+  if (!entry) return std::unexpected(std::move(entry.error()));
   if ((*entry)->encoded_bytes != payload.size() - index_bytes) {
     return failure(std::errc::bad_message, "entry " + std::to_string(index) + " is shorter than its record");
   }

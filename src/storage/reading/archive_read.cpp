@@ -30,7 +30,7 @@ Result<std::optional<UsageLine>> PackedUsages::find(Folder& folder, const Packed
   }
   if (!usages_.contains(file.id)) {
     auto usage = PackedReader(folder, file).usage();
-    if (!usage) return tl::unexpected(std::move(usage.error()));
+    if (!usage) return std::unexpected(std::move(usage.error()));
     std::vector<bool>& bits = bits_[file.id];
     for (const UsageLine& line : usage->lines) {
       bits.resize(std::max(bits.size(), bit_of_partition(line.partition) + 1));

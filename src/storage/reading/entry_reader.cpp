@@ -11,7 +11,7 @@
 namespace bellwether::storage {
 namespace {
 
-tl::unexpected<Error> not_there(const std::string& what) {
+std::unexpected<Error> not_there(const std::string& what) {
   return failure(std::errc::invalid_argument, what + " is not in the log");
 }
 
@@ -24,16 +24,16 @@ void EntryReader::read(Index from, Index end, std::size_t bytes_max, LogStore::R
 Result<std::vector<EntryPtr>> EntryReader::read_now(Index from, Index end, std::size_t bytes_max) {
   auto entries = collect(from, end, bytes_max);
   if (entries) return entries;
-  return tl::unexpected(explained(std::move(entries.error()), from <= map_.base().index));
+  return std::unexpected(explained(std::move(entries.error()), from <= map_.base().index));
 }
 
 Result<EntriesFrom> EntryReader::read_messages_now(Offset from, Index end, std::size_t bytes_max) {
   const auto first = find(from, end);
   const auto is_dropped = [&] { return from < map_.base().next_offset; };
-  if (!first) return tl::unexpected(explained(first.error(), is_dropped()));
+  if (!first) return std::unexpected(explained(first.error(), is_dropped()));
   if (first->index >= end) return not_there("message " + std::to_string(from));
   auto entries = collect(first->index, end, bytes_max);
-  if (!entries) return tl::unexpected(explained(std::move(entries.error()), is_dropped()));
+  if (!entries) return std::unexpected(explained(std::move(entries.error()), is_dropped()));
   return EntriesFrom{.first = first->index, .offset = first->offset, .entries = *std::move(entries)};
 }
 
@@ -51,21 +51,21 @@ Result<EntriesFrom> EntryReader::read_for_archive(Index from, Index end, std::si
     // The offset is counted from the run's first entry, so all of them are needed.
     const auto done = stored_run_holding(wanted).and_then(
         [&](const Run& run) { return visit(run, run.point.index, take); });
-    if (!done && read.entries.empty()) return tl::unexpected(done.error());
+    if (!done && read.entries.empty()) return std::unexpected(done.error());
     if (!done) break;
   }
   return read;
 }
 
 Result<Offset> EntryReader::offset_before(Index index) {
-  return run_holding(index).map([](const Run& run) { return run.point.offset; });
+  return run_holding(index).transform([](const Run& run) { return run.point.offset; });
 }
 
 Result<Index> EntryReader::before_time(std::uint64_t time_ms) {
   const auto [place, from] = map_.before_time(time_ms);
   if (from || !place.is_live()) return from.value_or(place.live_end);
   const auto segment = indexes_.of(place);
-  if (!segment) return tl::unexpected(segment.error());
+  if (!segment) return std::unexpected(segment.error());
   // Of the entries from live_end on, later segments hold others, which may be younger.
   return std::min((*segment)->before_time(time_ms).value_or(place.first.index), place.live_end);
 }
@@ -96,7 +96,7 @@ Result<std::vector<EntryPtr>> EntryReader::collect(Index from, Index end, std::s
     const Index wanted = from + entries.size();
     auto run = run_holding(wanted);
     if (!run && !entries.empty()) break;
-    if (!run) return tl::unexpected(run.error());
+    if (!run) return std::unexpected(run.error());
     run->end = std::min(run->end, end);
     const auto done = visit(*run, wanted, [&](const Place& place, const EntryPtr& entry) {
       if (place.index < wanted) return true;
@@ -105,7 +105,7 @@ Result<std::vector<EntryPtr>> EntryReader::collect(Index from, Index end, std::s
       if (!full) entries.push_back(entry);
       return !full;
     });
-    if (!done && entries.empty()) return tl::unexpected(done.error());
+    if (!done && entries.empty()) return std::unexpected(done.error());
     if (!done) break;  // what is read is of use
   }
   return entries;
@@ -113,14 +113,14 @@ Result<std::vector<EntryPtr>> EntryReader::collect(Index from, Index end, std::s
 
 Result<EntryReader::Place> EntryReader::find(Offset offset, Index end) {
   auto run = run_bringing(offset);
-  if (!run) return tl::unexpected(run.error());
+  if (!run) return std::unexpected(run.error());
   run->end = std::min(run->end, end);
   std::optional<Place> found;
   const auto done = visit(*run, run->point.index, [&](const Place& place, const EntryPtr& entry) {
     if (offset < place.offset + entry->offset_count()) found = place;
     return !found;
   });
-  if (!done) return tl::unexpected(done.error());
+  if (!done) return std::unexpected(done.error());
   if (!found) return not_there("message " + std::to_string(offset));
   return *found;
 }
@@ -138,7 +138,7 @@ Result<EntryReader::Run> EntryReader::stored_run_holding(Index index) {
   auto run = found->run;
   if (!run) {
     const auto segment = indexes_.of(found->place);
-    if (!segment) return tl::unexpected(segment.error());
+    if (!segment) return std::unexpected(segment.error());
     run = (*segment)->holding(index);
   }
   if (!run) return not_there("entry " + std::to_string(index));
@@ -152,7 +152,7 @@ Result<EntryReader::Run> EntryReader::run_bringing(Offset offset) {
   auto run = found->run;
   if (!run) {
     const auto segment = indexes_.of(found->place);
-    if (!segment) return tl::unexpected(segment.error());
+    if (!segment) return std::unexpected(segment.error());
     run = (*segment)->bringing(offset);
   }
   if (!run) return not_there("message " + std::to_string(offset));
@@ -177,7 +177,7 @@ Result<void> EntryReader::visit(const Run& run, Index needed, const Visit& visit
   };
   while (place.index < run.end) {
     const auto stored = next_entry(records, run.ballots);
-    if (!stored) return tl::unexpected(stored.error());
+    if (!stored) return std::unexpected(stored.error());
     const Index there = *stored ? std::min((*stored)->index(), run.end) : run.end;
     if (there < place.index) continue;
     while (place.index < there) {
@@ -217,7 +217,7 @@ Result<std::optional<StoredRecord>> EntryReader::next_entry(RecordReader& record
   }
 }
 
-tl::unexpected<Error> EntryReader::damaged(const SegmentHeader& segment, Index first, Index last) {
+std::unexpected<Error> EntryReader::damaged(const SegmentHeader& segment, Index first, Index last) {
   const std::string range = first == last
                                 ? "entry " + std::to_string(first)
                                 : "entries " + std::to_string(first) + " to " + std::to_string(last);
@@ -226,7 +226,7 @@ tl::unexpected<Error> EntryReader::damaged(const SegmentHeader& segment, Index f
           .what = range + " cannot be read back from " + segment_name(segment.number) +
                   ": the file is damaged at byte " +
                   std::to_string(broken_at_ - std::min(segment.start, broken_at_))};
-  return tl::unexpected(Error{LogError::damaged, met_.what});
+  return std::unexpected(Error{LogError::damaged, met_.what});
 }
 
 }  // namespace bellwether::storage

@@ -82,7 +82,7 @@ class EntryReader {
   // The next entry of the log that can be read; none: up to the end of the segment there is none.
   Result<std::optional<StoredRecord>> next_entry(RecordReader& records,
                                                  const replication::BallotRuns& ballots);
-  tl::unexpected<Error> damaged(const SegmentHeader& segment, Index first, Index last);
+  std::unexpected<Error> damaged(const SegmentHeader& segment, Index first, Index last);
 
   const LogMap& map_;
   const OnDamage on_damage_;

@@ -39,7 +39,7 @@ Result<std::optional<PartitionFinder::Found>> PartitionFinder::find(Segments seg
     const std::size_t middle = step == 0 ? (low + high) / 2 : high - std::min(step, high - low);
     step *= 2;
     const auto probed = probe(segments, middle, high, query);
-    if (!probed) return tl::unexpected(probed.error());
+    if (!probed) return std::unexpected(probed.error());
     if (!*probed) return std::nullopt;
     const auto& [segment, finding] = **probed;
     if (!finding.begins && finding.passed != 0) {
@@ -55,7 +55,7 @@ Result<std::optional<PartitionFinder::Found>> PartitionFinder::find(Segments seg
   }
   if (!best) return Found{.segment = 0, .points = {}, .passed = passed};
   auto finding = ask(segments[*best], query);
-  if (!finding) return tl::unexpected(std::move(finding.error()));
+  if (!finding) return std::unexpected(std::move(finding.error()));
   return Found{*best, std::move(finding->points), std::max(passed, finding->passed)};
 }
 
@@ -75,10 +75,10 @@ Result<std::optional<PartitionFinder::Probe>> PartitionFinder::probe(Segments se
     if (!is_known && at + 1 < segments.size()) {
       if (new_segments_left_ == 0) return std::nullopt;
       --new_segments_left_;
-      if (auto noted = note_partitions(place); !noted) return tl::unexpected(std::move(noted.error()));
+      if (auto noted = note_partitions(place); !noted) return std::unexpected(std::move(noted.error()));
     }
     auto finding = ask(place, query);
-    if (!finding) return tl::unexpected(std::move(finding.error()));
+    if (!finding) return std::unexpected(std::move(finding.error()));
     if (finding->begins || finding->passed != 0) return Probe{at, *std::move(finding)};
   }
   return Probe{};
@@ -94,13 +94,13 @@ Result<PartFinding> PartitionFinder::ask(const SegmentPlace& place, PartQuery qu
 
 Result<void> PartitionFinder::note_partitions(const SegmentPlace& place) {
   const auto lines = indexes_.lines(place);
-  if (!lines) return tl::unexpected(lines.error());
+  if (!lines) return std::unexpected(lines.error());
   std::size_t size = 0;
   for (const PartLine& line : **lines) size = std::max(size, bit_of(line.part) + 1);
   std::vector<bool> bits(size);
   for (const PartLine& line : **lines) bits[bit_of(line.part)] = true;
   const auto index = indexes_.of(place);
-  if (!index) return tl::unexpected(index.error());
+  if (!index) return std::unexpected(index.error());
   // A segment with unread entries may have any partition.
   if (!(*index)->parts().unread().empty()) bits.assign(partition_bits_max, true);
   partitions_.emplace(place.header.number, std::move(bits));

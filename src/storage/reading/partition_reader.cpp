@@ -251,24 +251,24 @@ Result<bool> PartitionReader::Read::aim(Cursor& cursor) {
   WantedPartition& want = *cursor.want;
   if (!want.wants_more()) return true;
   if (!std::exchange(cursor.has_begun, true) && want.since_ms > 0) {
-    if (auto passed = pass_older_entries(cursor); !passed) return tl::unexpected(std::move(passed.error()));
+    if (auto passed = pass_older_entries(cursor); !passed) return std::unexpected(std::move(passed.error()));
   }
   if (cursor.from >= end_) {
     want.offset = want.until;
     return true;
   }
   if (want.partition != messages_part) return aim_at_partition(cursor);
-  return aim_at_messages(cursor).map([] { return true; });
+  return aim_at_messages(cursor).transform([] { return true; });
 }
 
 Result<void> PartitionReader::Read::pass_older_entries(Cursor& cursor) {
   WantedPartition& want = *cursor.want;
   ++searches_;
   const auto young = entries_.before_time(want.since_ms);
-  if (!young) return tl::unexpected(young.error());
+  if (!young) return std::unexpected(young.error());
   cursor.from = std::max(cursor.from, *young);
   if (want.partition != messages_part || cursor.from >= end_) return {};
-  return entries_.offset_before(cursor.from).map([&want](Offset offset) {
+  return entries_.offset_before(cursor.from).transform([&want](Offset offset) {
     want.offset = std::clamp(offset, want.offset, want.until);
   });
 }
@@ -279,7 +279,7 @@ Result<void> PartitionReader::Read::aim_at_messages(Cursor& cursor) {
   while (want.wants_more()) {
     if (next_of_messages_ == messages_.entries.size()) {
       auto more = entries_.read_messages_now(want.offset, end_, messages_at_once_bytes);
-      if (!more) return tl::unexpected(std::move(more.error()));
+      if (!more) return std::unexpected(std::move(more.error()));
       messages_ = *std::move(more);
       next_of_messages_ = 0;
       shares_messages_ = is_worth_sharing(messages_);
@@ -329,7 +329,7 @@ Result<bool> PartitionReader::Read::aim_at_partition(Cursor& cursor) {
         .entries = {cursor.from, end_},
         .points_max = std::max(points_at_once / cursors_.size(), points_of_a_partition_min)};
     const auto found = finder_.find(segments_, query, cursor.is_near);
-    if (!found) return tl::unexpected(found.error());
+    if (!found) return std::unexpected(found.error());
     if (!*found) return false;
     cursor.is_near = true;
     cursor.segment = (*found)->segment;
@@ -435,7 +435,7 @@ Result<PartitionReader::Read::Loaded> PartitionReader::Read::load(Index index) {
   }
   // This way asks the segment's repair, and reports the damage.
   unlisted_bytes_ += SegmentIndex::spacing_bytes;
-  return entries_.read_now(index, index + 1, 0).map([](const std::vector<EntryPtr>& read) {
+  return entries_.read_now(index, index + 1, 0).transform([](const std::vector<EntryPtr>& read) {
     return Loaded{read.front(), std::nullopt,
                   std::max(read.front()->encoded_bytes, SegmentFiles::piece_bytes)};
   });

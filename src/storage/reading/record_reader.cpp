@@ -51,11 +51,11 @@ std::optional<BaseMark> StoredRecord::base() const {
 Result<std::optional<StoredRecord>> RecordReader::read() {
   const std::uint64_t in_file = position_ - segment_.start;
   const auto front = view_(in_file, record_front_bytes);
-  if (!front) return tl::unexpected(front.error());
+  if (!front) return std::unexpected(front.error());
   const auto header = decode_record_header(segment_.file, position_, front->span());
   if (!header) return std::nullopt;
   auto payload = view_(in_file + record_header_bytes, header->payload_bytes);
-  if (!payload) return tl::unexpected(payload.error());
+  if (!payload) return std::unexpected(payload.error());
   if (payload->size() < header->payload_bytes) return std::nullopt;
   return StoredRecord{.position = position_, .header = *header, .payload = *std::move(payload), .record = {}};
 }
@@ -75,7 +75,7 @@ Result<std::optional<StoredRecord>> RecordReader::next() {
 
 Result<std::optional<UnreadableEntry>> RecordReader::unreadable_entry() {
   const auto stored = read();
-  if (!stored) return tl::unexpected(stored.error());
+  if (!stored) return std::unexpected(stored.error());
   if (!*stored || (*stored)->header.kind != RecordKind::append) return std::nullopt;
   const Index index = (*stored)->index();
   const Bytes& payload = (*stored)->payload;
@@ -91,7 +91,7 @@ Result<bool> RecordReader::skip_to_next() {
   constexpr std::size_t step_bytes = 256 * 1024;
   for (std::uint64_t at = position_ + 1;; at += step_bytes) {
     const auto part = view_(at - segment_.start, step_bytes + record_front_bytes - 1);
-    if (!part) return tl::unexpected(part.error());
+    if (!part) return std::unexpected(part.error());
     const std::string_view text = part->text();
     const std::size_t candidates = std::min(step_bytes, text.size());
     for (auto found = text.find(record_mark); found < candidates; found = text.find(record_mark, found + 1)) {

@@ -46,7 +46,7 @@ Result<Disk*> SegmentFiles::file(std::uint64_t number) {
     return files_.front().disk.get();
   }
   auto opened = folder_.open(segment_name(number));
-  if (!opened) return tl::unexpected(std::move(opened.error()));
+  if (!opened) return std::unexpected(std::move(opened.error()));
   files_.push_front({number, *std::move(opened)});
   if (files_.size() > files_max) files_.pop_back();
   return files_.front().disk.get();

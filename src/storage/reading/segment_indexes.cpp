@@ -37,16 +37,16 @@ std::uint64_t latest_time_in(Folder& folder, const SegmentPlace& place) {
 }
 
 Result<const SegmentIndex*> SegmentIndexes::of(const SegmentPlace& place) {
-  return use(place).map([](const Kept* kept) { return &kept->front.index; });
+  return use(place).transform([](const Kept* kept) { return &kept->front.index; });
 }
 
 Result<const std::vector<PartLine>*> SegmentIndexes::lines(const SegmentPlace& place) {
-  return use(place).map([](const Kept* kept) { return &kept->front.lines; });
+  return use(place).transform([](const Kept* kept) { return &kept->front.lines; });
 }
 
 Result<PartFinding> SegmentIndexes::find(const SegmentPlace& place, const PartQuery& query) {
   const auto kept = use(place);
-  if (!kept) return tl::unexpected(kept.error());
+  if (!kept) return std::unexpected(kept.error());
   const std::vector<PartLine>& lines = (*kept)->front.lines;
   PartIndex& parts = (*kept)->front.index.parts();
   const auto line = std::ranges::lower_bound(lines, query.part, {}, &PartLine::part);
@@ -60,7 +60,7 @@ Result<PartFinding> SegmentIndexes::find(const SegmentPlace& place, const PartQu
   auto list = read_part_list(folder_, place.header, *line);
   if (!list) {
     kept_.pop_front();
-    return keep_rebuilt(place).map(
+    return keep_rebuilt(place).transform(
         [&](const Kept* rebuilt) { return rebuilt->front.index.parts().find(query); });
   }
   (*kept)->bytes += bytes_of_list(*list);
@@ -81,7 +81,7 @@ Result<const TimestampIndex*> SegmentIndexes::timestamps(const SegmentPlace& pla
       kept = keep_rebuilt(place);
     }
   }
-  return kept.map([](const Kept* found) {
+  return kept.transform([](const Kept* found) {
     const std::optional<TimestampIndex>& timestamps = found->front.index.parts().timestamps();
     return timestamps ? &*timestamps : nullptr;
   });
@@ -104,7 +104,7 @@ Result<SegmentIndexes::Kept*> SegmentIndexes::use(const SegmentPlace& place) {
 
 Result<SegmentIndexes::Kept*> SegmentIndexes::keep_rebuilt(const SegmentPlace& place) {
   auto index = rebuild(place);
-  if (!index) return tl::unexpected(std::move(index.error()));
+  if (!index) return std::unexpected(std::move(index.error()));
   std::vector<PartLine> lines = lines_of(index->parts());
   return keep(place.header.number, {*std::move(index), std::move(lines)});
 }
@@ -148,7 +148,7 @@ Result<SegmentIndex> SegmentIndexes::rebuild(const SegmentPlace& place) {
   Index first_dropped = SegmentIndex::no_end;
   for (;;) {
     const auto stored = records.next();
-    if (!stored && stored.error().code != std::errc::io_error) return tl::unexpected(stored.error());
+    if (!stored && stored.error().code != std::errc::io_error) return std::unexpected(stored.error());
     if (!stored || !*stored) {
       index.truncate(first_dropped);
       // A snapshot behind the damage has replaced entries that stand before the segment's first one.
@@ -158,7 +158,7 @@ Result<SegmentIndex> SegmentIndexes::rebuild(const SegmentPlace& place) {
                            .offset = place.first.offset,
                            .time_ms = place.first.time_ms});
       auto parts = list_parts_around_damage(place);
-      if (!parts) return tl::unexpected(std::move(parts.error()));
+      if (!parts) return std::unexpected(std::move(parts.error()));
       index.parts() = *std::move(parts);
       return index;
     }
@@ -199,7 +199,7 @@ Result<PartIndex> SegmentIndexes::list_parts_around_damage(const SegmentPlace& p
   Index expected = place.first.index;
   for (;;) {
     const auto stored = records.next();
-    if (!stored && stored.error().code != std::errc::io_error) return tl::unexpected(stored.error());
+    if (!stored && stored.error().code != std::errc::io_error) return std::unexpected(stored.error());
     if (!stored || (!*stored && !records.skip_to_next().value_or(false))) break;
     if (!*stored || !(*stored)->is_entry_of(ballots)) continue;
     const Index index = (*stored)->index();

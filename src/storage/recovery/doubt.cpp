@@ -12,7 +12,7 @@ namespace {
 
 Result<void> sync_file(Folder& folder, const std::string& name) {
   const auto disk = folder.open(name);
-  if (!disk) return tl::unexpected(disk.error());
+  if (!disk) return std::unexpected(disk.error());
   return (*disk)->sync();
 }
 
@@ -20,7 +20,7 @@ Result<void> sync_file(Folder& folder, const std::string& name) {
 Result<void> end_segment(Folder& folder, Disk& disk, LogReading& reading, FileId file) {
   if (!reading.spare) {
     auto made = make_segment(folder, header_after(reading.segment, reading.segment.bytes, file));
-    if (!made) return tl::unexpected(std::move(made.error()));
+    if (!made) return std::unexpected(std::move(made.error()));
     reading.spare = made->header;
   }
   BatchEncoder batch(reading.segment.file, reading.position, reading.position);
@@ -40,7 +40,7 @@ Result<void> end_segment(Folder& folder, Disk& disk, LogReading& reading, FileId
 
 Result<void> sync_copies(Folder& folder, const std::vector<ListedSegment>& segments) {
   const auto checkpoints = list_checkpoints(folder);
-  if (!checkpoints) return tl::unexpected(checkpoints.error());
+  if (!checkpoints) return std::unexpected(checkpoints.error());
   for (const ListedSegment& segment : segments) {
     if (auto synced = sync_file(folder, segment_name(segment.header.number)); !synced) return synced;
   }
@@ -52,7 +52,7 @@ Result<void> sync_copies(Folder& folder, const std::vector<ListedSegment>& segme
 
 Result<void> begin_doubt(Folder& folder, LogReading reading, FileId file) {
   const auto disk = folder.open(segment_name(reading.segment.number));
-  if (!disk) return tl::unexpected(disk.error());
+  if (!disk) return std::unexpected(disk.error());
   if (auto settled = settle_end(folder, **disk, reading); !settled) return settled;
   if (!reading.opening) {
     if (auto ended = end_segment(folder, **disk, reading, file); !ended) return ended;
@@ -63,7 +63,7 @@ Result<void> begin_doubt(Folder& folder, LogReading reading, FileId file) {
   BatchEncoder batch(reading.segment.file, reading.segment.records_start(), reading.segment.records_start());
   batch.add_opening(opening);
   const auto made = make_segment(folder, reading.segment, batch.pieces());
-  return made ? Result<void>() : tl::unexpected(made.error());
+  return made ? Result<void>() : std::unexpected(made.error());
 }
 
 }  // namespace bellwether::storage

@@ -21,7 +21,7 @@ namespace {
 
 using replication::StableState;
 
-tl::unexpected<Error> refused(const std::string& why) {
+std::unexpected<Error> refused(const std::string& why) {
   return failure(std::errc::operation_not_permitted, why);
 }
 
@@ -36,7 +36,7 @@ Result<Identity> identity_of_member(const DataDirectory& directory) {
                    aside->string() + " already: start the node, or give that folder as --data-dir");
   }
   auto identity = directory.read_identity();
-  if (!identity) return tl::unexpected(std::move(identity.error()));
+  if (!identity) return std::unexpected(std::move(identity.error()));
   if (!*identity)
     return refused(directory.path().string() + " belongs to no member: it has no identity.json");
   if ((*identity)->membership == Membership::left)
@@ -83,7 +83,7 @@ std::optional<ResetCluster> unfinished_reset(const StableState& log, const Ident
 Result<Survivor> examine_survivor(const DataDirectory& directory, const std::string& cluster,
                                   const std::function<void(Index, const Entry&)>& visit) {
   auto identity = identity_of_member(directory);
-  if (!identity) return tl::unexpected(std::move(identity.error()));
+  if (!identity) return std::unexpected(std::move(identity.error()));
   PosixFolder folder(directory.log_path(), PosixFolder::Access::read_only);
   const Inspection found = inspect_log(folder);
   if (!found.reading) return failure(std::errc::bad_message, found.problem);
@@ -107,7 +107,7 @@ Result<Survivor> examine_survivor(const DataDirectory& directory, const std::str
         (directory.path() / "rejoin.json").string() + " and start it");
   } else {
     auto reset = replication::reset_for(log, identity->id, identity->cluster, cluster, survivor.has_archive);
-    if (!reset) return tl::unexpected(std::move(reset.error()));
+    if (!reset) return std::unexpected(std::move(reset.error()));
     survivor.reset = *std::move(reset);
   }
   survivor.identity = *std::move(identity);

@@ -26,7 +26,7 @@ std::string at_byte(const SegmentHeader& segment, std::uint64_t position) {
 // A segment that is full: whether every record up to its ending is whole.
 Result<void> verify_segment(Folder& folder, const SegmentHeader& segment) {
   const auto disk = folder.open(segment_name(segment.number));
-  if (!disk) return tl::unexpected(disk.error());
+  if (!disk) return std::unexpected(disk.error());
   (*disk)->drop_cached();  // whether the disk has it is the question
   FileWindow window(**disk);
   RecordReader records(segment, segment.records_start(), [&](std::uint64_t position, std::size_t count) {
@@ -34,7 +34,7 @@ Result<void> verify_segment(Folder& folder, const SegmentHeader& segment) {
   });
   for (;;) {
     const auto stored = records.next();
-    if (!stored) return tl::unexpected(stored.error());
+    if (!stored) return std::unexpected(stored.error());
     if (!*stored) return failure(std::errc::bad_message, at_byte(segment, records.position()));
     if ((*stored)->header.kind == RecordKind::ending) return {};
   }
@@ -97,11 +97,11 @@ std::string verify_base(const Inspection& inspection) {
 
 Result<void> verify_packed(Folder& folder, const PackedFile& file) {
   const auto disk = folder.open(packed_name(file.id));
-  if (!disk) return tl::unexpected(disk.error());
+  if (!disk) return std::unexpected(disk.error());
   (*disk)->drop_cached();
   for (std::uint64_t position = 0; position < file.bytes;) {
     const auto body = read_section(**disk, position, file.seed + position);
-    if (!body) return tl::unexpected(body.error());
+    if (!body) return std::unexpected(body.error());
     position += body->size() + section_overhead_bytes;
   }
   return {};
@@ -109,7 +109,7 @@ Result<void> verify_packed(Folder& folder, const PackedFile& file) {
 
 Result<void> check_archive(Folder& folder, StorageId log, const std::function<void(double)>& progress) {
   const auto archive = Archive::open(folder, log);
-  if (!archive) return tl::unexpected(archive.error());
+  if (!archive) return std::unexpected(archive.error());
   const ManifestPtr manifest = (*archive)->manifest();
   for (std::size_t at = 0; manifest && at < manifest->files.size(); ++at) {
     if (progress) progress(static_cast<double>(at) / static_cast<double>(manifest->files.size()));
@@ -128,7 +128,7 @@ Result<Offset> visit_packed(PackedReader reader, const state::OffsetGaps& gaps, 
   }
   for (std::uint64_t position = 0; position < reader.file().blocks_end;) {
     const auto block = reader.block(position);
-    if (!block) return tl::unexpected(block.error());
+    if (!block) return std::unexpected(block.error());
     position += block->bytes;
     for (const StoredGroup& stored : block->batches) {
       if (stored.part != messages_part || from < stored.offset || from >= stored.next()) continue;
@@ -264,11 +264,11 @@ Verification verify_log(Folder& folder, const Inspection& inspection,
 Result<void> check_log(Folder& folder, const std::function<void(double)>& progress) {
   if (auto forgotten = forget_newest_segments(folder); !forgotten) return forgotten;
   const auto segments = list_segments(folder);
-  if (!segments) return tl::unexpected(segments.error());
+  if (!segments) return std::unexpected(segments.error());
   if (segments->empty())
     return failure(std::errc::no_such_file_or_directory, "there is no log in " + folder.name());
   const auto reading = read_log(folder, *segments, progress);
-  if (!reading) return tl::unexpected(reading.error());
+  if (!reading) return std::unexpected(reading.error());
   for (std::size_t at = 0; at < segments->size(); ++at) {
     if (progress) progress(static_cast<double>(at) / static_cast<double>(segments->size()));
     if (!is_full(*segments, at)) continue;
@@ -289,7 +289,7 @@ Result<void> visit_messages(Folder& folder, const Inspection& inspection, Offset
   if (inspection.archive && from < archived_to) {
     for (const PackedFile& file : inspection.archive->files) {
       const auto next = visit_packed(PackedReader(folder, file), gaps, from, to, visit);
-      if (!next) return tl::unexpected(next.error());
+      if (!next) return std::unexpected(next.error());
       from = *next;
       if (from >= archived_to) break;
     }
@@ -304,7 +304,7 @@ Result<void> visit_messages(Folder& folder, const Inspection& inspection, Offset
   const Index end = reading.state.decided() + 1;
   while (from < to) {
     const auto found = reader.read_messages_now(from, end, 4 * limits::mib);
-    if (!found) return tl::unexpected(found.error());
+    if (!found) return std::unexpected(found.error());
     Offset offset = found->offset;
     for (const EntryPtr& entry : found->entries) {
       if (offset < to && entry->message_count() > 0 && !visit(offset, *entry)) return {};

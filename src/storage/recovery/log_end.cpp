@@ -54,7 +54,7 @@ Result<Rest> examine_rest(Disk& disk, const SegmentHeader& segment, std::uint64_
   Rest rest;
   for (std::uint64_t at = from - segment.start; at < segment.bytes; at += part_bytes) {
     const auto filled = disk.read(at, std::as_writable_bytes(std::span(buffer)));
-    if (!filled) return tl::unexpected(filled.error());
+    if (!filled) return std::unexpected(filled.error());
     const std::string_view part(buffer.data(), *filled);
     examine_part(segment, segment.start + at, part, std::min(part_bytes, part.size()), rest);
   }

@@ -23,7 +23,7 @@ Error of_writing(Error error) {
 // What a crash left of a file that was being made.
 Result<void> remove_unfinished(Folder& folder) {
   const auto names = folder.list();
-  if (!names) return tl::unexpected(names.error());
+  if (!names) return std::unexpected(names.error());
   for (const std::string& name : *names) {
     if (!name.ends_with(staging_suffix)) continue;
     if (auto removed = folder.remove(name); !removed) return removed;
@@ -33,7 +33,7 @@ Result<void> remove_unfinished(Folder& folder) {
 
 Result<void> make_first_segment(Folder& folder, const LogOptions& options) {
   const auto checkpoints = list_checkpoints(folder);
-  if (!checkpoints) return tl::unexpected(checkpoints.error());
+  if (!checkpoints) return std::unexpected(checkpoints.error());
   if (!checkpoints->empty()) return damaged_log(folder.name(), "its segments are missing");
   const SegmentHeader header{.log = StorageId{options.draw_id()},
                              .number = 1,
@@ -41,12 +41,12 @@ Result<void> make_first_segment(Folder& folder, const LogOptions& options) {
                              .start = 0,
                              .bytes = options.segment_bytes};
   const auto made = make_segment(folder, header);
-  return made ? Result<void>() : tl::unexpected(made.error());
+  return made ? Result<void>() : std::unexpected(made.error());
 }
 
 Result<OpenSegment> open_segment(Folder& folder, const SegmentHeader& header) {
   auto disk = folder.open(segment_name(header.number));
-  if (!disk) return tl::unexpected(std::move(disk.error()));
+  if (!disk) return std::unexpected(std::move(disk.error()));
   return OpenSegment{header, *std::move(disk)};
 }
 
@@ -57,7 +57,7 @@ Result<OpenSegment> open_spare(Folder& folder, const SegmentHeader& header, bool
   Disk& disk = *spare->disk;
   if (auto cleared = disk.clear_from(segment_header_bytes).and_then([&disk] { return disk.sync(); });
       !cleared)
-    return tl::unexpected(of_writing(std::move(cleared.error())));
+    return std::unexpected(of_writing(std::move(cleared.error())));
   return spare;
 }
 
@@ -67,7 +67,7 @@ Result<std::vector<ListedSegment>> list_or_make_segments(Folder& folder, const L
   is_new = segments && segments->empty();
   if (!is_new) return segments;
   if (auto made = make_first_segment(folder, options); !made)
-    return tl::unexpected(of_writing(std::move(made.error())));
+    return std::unexpected(of_writing(std::move(made.error())));
   return list_segments(folder);
 }
 
@@ -93,13 +93,13 @@ Result<LogReading> go_on_after(const Error& damage, Folder& folder,
                                const std::vector<ListedSegment>& segments, const LogOptions& options) {
   auto left = read_log(folder, segments, {}, OnDamage::go_on);
   if (!left) return left;
-  if (!has_others(left->state, options)) return tl::unexpected(damage);
+  if (!has_others(left->state, options)) return std::unexpected(damage);
   if (!left->salvage) return left;
   if (left->is_copy && notices_copies(options)) left->salvage->opening.lost = replication::beyond_every_log;
   if (auto done = carry_out(folder, *left->salvage, left->state, FileId{options.draw_id()}); !done)
-    return tl::unexpected(of_writing(std::move(done.error())));
+    return std::unexpected(of_writing(std::move(done.error())));
   const auto listed = list_segments(folder);
-  if (!listed) return tl::unexpected(listed.error());
+  if (!listed) return std::unexpected(listed.error());
   auto again = read_log(folder, *listed, {});
   if (again)
     again->report.notes.insert(again->report.notes.begin(), left->report.notes.begin(),
@@ -121,14 +121,14 @@ Result<LogReading> read_or_doubt(Folder& folder, const std::vector<ListedSegment
                                  const LogOptions& options, const std::function<void(double)>& progress) {
   if (notices_copies(options) && are_copies(segments)) {
     if (auto synced = sync_copies(folder, segments); !synced)
-      return tl::unexpected(as_disk_failure(std::move(synced.error())));
+      return std::unexpected(as_disk_failure(std::move(synced.error())));
   }
   auto reading = read_or_go_on(folder, segments, options, progress);
   if (reading && reading->is_copy && notices_copies(options)) {
     auto begun = begin_doubt(folder, *std::move(reading), FileId{options.draw_id()});
-    if (!begun) return tl::unexpected(of_writing(std::move(begun.error())));
+    if (!begun) return std::unexpected(of_writing(std::move(begun.error())));
     const auto listed = list_segments(folder);
-    if (!listed) return tl::unexpected(listed.error());
+    if (!listed) return std::unexpected(listed.error());
     reading = read_or_go_on(folder, *listed, options, {});
   }
   if (reading && reading->state.lost() == replication::beyond_every_log)
@@ -138,13 +138,13 @@ Result<LogReading> read_or_doubt(Folder& folder, const std::vector<ListedSegment
 
 // Not before the log is accepted: a start that refuses destroys nothing.
 Result<LogEnd> settle(Folder& folder, LogReading& reading) {
-  if (auto removed = remove_unfinished(folder); !removed) return tl::unexpected(std::move(removed.error()));
+  if (auto removed = remove_unfinished(folder); !removed) return std::unexpected(std::move(removed.error()));
   auto segment = open_segment(folder, reading.segment);
-  if (!segment) return tl::unexpected(std::move(segment.error()));
+  if (!segment) return std::unexpected(std::move(segment.error()));
   if (auto settled = settle_end(folder, *segment->disk, reading); !settled)
-    return tl::unexpected(std::move(settled.error()));
+    return std::unexpected(std::move(settled.error()));
   if (auto settled = settle_base(*segment->disk, reading); !settled)
-    return tl::unexpected(std::move(settled.error()));
+    return std::unexpected(std::move(settled.error()));
   return LogEnd{.segment = *std::move(segment),
                 .position = reading.position,
                 .told_to = reading.told_to,
@@ -163,23 +163,23 @@ Result<OpenedLog> open_log(std::unique_ptr<Folder> folder, const LogOptions& opt
   // A name may have come from the system's memory alone, if only the process had died: what is begun under it
   // would be gone with it.
   if (auto synced = folder->sync(); !synced)
-    return tl::unexpected(as_disk_failure(std::move(synced.error())));
+    return std::unexpected(as_disk_failure(std::move(synced.error())));
   // So may the bytes, if a sync had failed before.
   if (auto forgotten = forget_newest_segments(*folder); !forgotten)
-    return tl::unexpected(std::move(forgotten.error()));
+    return std::unexpected(std::move(forgotten.error()));
   bool is_new = false;
   auto segments = list_or_make_segments(*folder, options, is_new);
-  if (!segments) return tl::unexpected(std::move(segments.error()));
+  if (!segments) return std::unexpected(std::move(segments.error()));
   auto archive = Archive::open(*folder, segments->front().header.log);
-  if (!archive) return tl::unexpected(std::move(archive.error()));
+  if (!archive) return std::unexpected(std::move(archive.error()));
   auto reading = read_or_doubt(*folder, *segments, options, progress);
-  if (!reading) return tl::unexpected(std::move(reading.error()));
+  if (!reading) return std::unexpected(std::move(reading.error()));
   auto end = settle(*folder, *reading);
-  if (!end) return tl::unexpected(of_writing(std::move(end.error())));
+  if (!end) return std::unexpected(of_writing(std::move(end.error())));
   std::optional<OpenSegment> spare;
   if (reading->spare) {
     auto opened = open_spare(*folder, *reading->spare, reading->is_spare_stale);
-    if (!opened) return tl::unexpected(std::move(opened.error()));
+    if (!opened) return std::unexpected(std::move(opened.error()));
     spare = *std::move(opened);
   }
   const Index base = index_of(reading->state.base());

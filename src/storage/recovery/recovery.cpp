@@ -30,7 +30,7 @@ replication::BallotRuns ballots_until(const Opening& opening, replication::Ballo
 
 Result<LogReading> Recovery::run() {
   const auto first = begin();
-  if (!first) return tl::unexpected(first.error());
+  if (!first) return std::unexpected(first.error());
   first_ = *first;
   for (std::size_t at = first_;; ++at) {
     const SegmentHeader& header = segments_[at].header;
@@ -39,7 +39,7 @@ Result<LogReading> Recovery::run() {
     SegmentEnd end{.position = header.records_start()};
     if (segments_[at].opening) {
       auto replayed = replay_segment(at);
-      if (!replayed) return tl::unexpected(std::move(replayed.error()));
+      if (!replayed) return std::unexpected(std::move(replayed.error()));
       end = *replayed;
     }
     reading_.report.bytes += end.position - header.start;
@@ -49,11 +49,11 @@ Result<LogReading> Recovery::run() {
     }
     if (goes_on() && is_followed(at)) {
       const auto next = go_on_behind(at, end.position);
-      if (!next) return tl::unexpected(next.error());
+      if (!next) return std::unexpected(next.error());
       at = *next - 1;
       continue;
     }
-    if (auto done = settle(at, end.position); !done) return tl::unexpected(std::move(done.error()));
+    if (auto done = settle(at, end.position); !done) return std::unexpected(std::move(done.error()));
     unplaced_.give_up(*reading_.map);
     auto whole = lost_ ? plan_salvage(at) : reading_.state.check_complete();
     if (whole && !lost_) whole = check_ballots();
@@ -69,7 +69,7 @@ Result<LogReading> Recovery::run() {
 
 Result<std::size_t> Recovery::begin() {
   auto checkpoints = list_checkpoints(folder_);
-  if (!checkpoints) return tl::unexpected(checkpoints.error());
+  if (!checkpoints) return std::unexpected(checkpoints.error());
   reading_.checkpoints = *std::move(checkpoints);
   std::size_t first = newest_begun();
   const auto& newest = segments_[first].opening;
@@ -90,7 +90,7 @@ Result<std::size_t> Recovery::begin() {
     return first;
   }
   reading_.checkpoint = covered;
-  if (auto begun = begin_at(first, std::move(checkpoint)); !begun) return tl::unexpected(begun.error());
+  if (auto begun = begin_at(first, std::move(checkpoint)); !begun) return std::unexpected(begun.error());
   return first;
 }
 
@@ -125,13 +125,13 @@ Result<void> Recovery::check_front(Index covered, const Opening& first) const {
   return {};
 }
 
-tl::unexpected<Error> Recovery::no_checkpoint_for(Index base) const {
+std::unexpected<Error> Recovery::no_checkpoint_for(Index base) const {
   return damaged_log(folder_.name(),
                      "its entries up to " + std::to_string(base) +
                          " were dropped, and no checkpoint that could replace them can be read");
 }
 
-tl::unexpected<Error> Recovery::missing_first() const {
+std::unexpected<Error> Recovery::missing_first() const {
   return damaged_log(folder_.name(), segment_name(segments_.front().header.number - 1) +
                                          " is missing, and no checkpoint that could replace it can be read");
 }
@@ -274,17 +274,17 @@ replication::SnapshotPtr Recovery::next_base(Index base) {
 Result<Recovery::SegmentEnd> Recovery::replay_segment(std::size_t at) {
   const SegmentHeader& header = segments_[at].header;
   const auto disk = folder_.open(segment_name(header.number));
-  if (!disk) return tl::unexpected(disk.error());
+  if (!disk) return std::unexpected(disk.error());
   FileWindow window(**disk);
   RecordReader records(header, header.records_start(), [&](std::uint64_t position, std::size_t count) {
     return window.view(position, count);
   });
   for (;;) {
     const auto stored = records.next();
-    if (!stored) return tl::unexpected(stored.error());
+    if (!stored) return std::unexpected(stored.error());
     if (!*stored) {
       const auto passed = pass_unreadable(at, **disk, records);
-      if (!passed) return tl::unexpected(passed.error());
+      if (!passed) return std::unexpected(passed.error());
       if (*passed) continue;
       return SegmentEnd{.position = records.position()};
     }
@@ -376,9 +376,9 @@ Result<void> Recovery::settle(std::size_t at, std::uint64_t position) {
                    [](const ListedSegment& later) { return later.opening.has_value(); });
   if (!is_newest) return damaged(header, position, "a record there is broken, and later segments were begun");
   const auto disk = folder_.open(segment_name(header.number));
-  if (!disk) return tl::unexpected(disk.error());
+  if (!disk) return std::unexpected(disk.error());
   const auto rest = examine_rest(**disk, header, position);
-  if (!rest) return tl::unexpected(rest.error());
+  if (!rest) return std::unexpected(rest.error());
   if (rest->greatest_synced_to > position) {
     return damaged(header, position,
                    "a record there is broken, and later ones show that it had been stored whole");
@@ -405,9 +405,9 @@ Result<void> Recovery::check_spare(std::size_t at, std::uint64_t position) {
   const SegmentHeader& spare = segments_[at + 1].header;
   const bool has_begun = position > segments_[at].header.records_start();
   const auto disk = folder_.open(segment_name(spare.number));
-  if (!disk) return tl::unexpected(disk.error());
+  if (!disk) return std::unexpected(disk.error());
   const auto rest = examine_rest(**disk, spare, spare.records_start());
-  if (!rest) return tl::unexpected(rest.error());
+  if (!rest) return std::unexpected(rest.error());
   if (!has_begun || at + 2 < segments_.size() || rest->end_of_own > 0) {
     return damaged(segments_[at].header, position,
                    "a record there is broken, and " + segment_name(spare.number) +
@@ -427,8 +427,8 @@ void Recovery::report_progress(std::size_t at, std::uint64_t position) {
   progress_(read / static_cast<double>(segments_.size() - first_));
 }
 
-tl::unexpected<Error> Recovery::damaged(const SegmentHeader& segment, std::uint64_t position,
-                                        const std::string& what) const {
+std::unexpected<Error> Recovery::damaged(const SegmentHeader& segment, std::uint64_t position,
+                                         const std::string& what) const {
   return damaged_log(folder_.name() + "/" + segment_name(segment.number),
                      "at byte " + std::to_string(position - segment.start) + ": " + what);
 }
@@ -447,7 +447,7 @@ Result<void> settle_end(Folder& folder, Disk& disk, const LogReading& reading) {
   constexpr std::uint64_t step_bytes = 1024 * 1024;
   if (reading.full) {
     const auto full = folder.open(segment_name(reading.full->number));
-    if (!full) return tl::unexpected(full.error());
+    if (!full) return std::unexpected(full.error());
     // The ending may have reached the disk before the rest of the file was cleared.
     if (reading.full->is_reused && reading.opening) {
       if (auto cleared = (*full)->clear_from(reading.opening->previous_end - reading.full->start); !cleared)

@@ -11,7 +11,7 @@ namespace bellwether::storage {
 Result<bool> Recovery::pass_unreadable(std::size_t at, Disk& disk, RecordReader& records) {
   if (!goes_on()) return false;
   const auto unreadable = records.unreadable_entry();
-  if (!unreadable) return tl::unexpected(unreadable.error());
+  if (!unreadable) return std::unexpected(unreadable.error());
   if (!*unreadable) return false;
   const SegmentHeader& header = segments_[at].header;
   if (is_followed(at)) {
@@ -31,7 +31,7 @@ Result<bool> Recovery::pass_unreadable(std::size_t at, Disk& disk, RecordReader&
 Result<bool> Recovery::was_stored(const SegmentHeader& newest, Disk& disk, std::uint64_t position) {
   if (!stored_to_) {
     const auto rest = examine_rest(disk, newest, position);
-    if (!rest) return tl::unexpected(rest.error());
+    if (!rest) return std::unexpected(rest.error());
     stored_to_ = rest->greatest_synced_to;
   }
   return *stored_to_ > position;
@@ -84,11 +84,11 @@ Result<std::size_t> Recovery::go_on_behind(std::size_t at, std::uint64_t positio
   reading_.report.bytes = 0;
   if (next > at) {
     unplaced_.clear();
-    if (auto begun = begin_at(next, decided_so_far()); !begun) return tl::unexpected(begun.error());
+    if (auto begun = begin_at(next, decided_so_far()); !begun) return std::unexpected(begun.error());
     return next;
   }
-  if (auto stopped = stop_taking_entries(); !stopped) return tl::unexpected(stopped.error());
-  if (auto adopted = adopt(newest); !adopted) return tl::unexpected(adopted.error());
+  if (auto stopped = stop_taking_entries(); !stopped) return std::unexpected(stopped.error());
+  if (auto adopted = adopt(newest); !adopted) return std::unexpected(adopted.error());
   return newest;
 }
 

@@ -74,10 +74,10 @@ class Recovery {
   void tell_damage();
   std::string place(const SegmentHeader& segment, std::uint64_t position) const;
 
-  tl::unexpected<Error> missing_first() const;
-  tl::unexpected<Error> no_checkpoint_for(Index base) const;
-  tl::unexpected<Error> damaged(const SegmentHeader& segment, std::uint64_t position,
-                                const std::string& what) const;
+  std::unexpected<Error> missing_first() const;
+  std::unexpected<Error> no_checkpoint_for(Index base) const;
+  std::unexpected<Error> damaged(const SegmentHeader& segment, std::uint64_t position,
+                                 const std::string& what) const;
 
   Folder& folder_;
   const std::vector<ListedSegment>& segments_;

@@ -13,7 +13,7 @@ namespace {
 // If only the process had died, what was read may be in the system's memory alone.
 Result<void> sync_segment(Folder& folder, const SegmentHeader& segment) {
   const auto disk = folder.open(segment_name(segment.number));
-  if (!disk) return tl::unexpected(disk.error());
+  if (!disk) return std::unexpected(disk.error());
   return (*disk)->sync();
 }
 
@@ -54,7 +54,7 @@ Result<void> carry_out(Folder& folder, const Salvage& salvage, const replication
   Index index = covered;
   for (const EntryPtr& entry : state.undecided()) batch.add_entry(++index, *entry);
   if (auto made = make_segment(folder, header, batch.pieces()); !made)
-    return tl::unexpected(std::move(made.error()));
+    return std::unexpected(std::move(made.error()));
   // An index that is missing is made out of what can be read of its segment.
   if (salvage.keeps_some) (void)write_index(folder, salvage.newest, salvage.kept);
   return {};

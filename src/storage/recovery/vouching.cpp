@@ -20,14 +20,14 @@ struct LossRecords {
 
 Result<LossRecords> read_loss_records(Folder& folder, const SegmentHeader& segment) {
   const auto disk = folder.open(segment_name(segment.number));
-  if (!disk) return tl::unexpected(disk.error());
+  if (!disk) return std::unexpected(disk.error());
   FileWindow window(**disk);
   RecordReader records(segment, segment.records_start(), [&](std::uint64_t position, std::size_t count) {
     return window.view(position, count);
   });
   LossRecords found;
   for (auto stored = records.next(); !stored || *stored; stored = records.next()) {
-    if (!stored) return tl::unexpected(stored.error());
+    if (!stored) return std::unexpected(stored.error());
     const StoredRecord& record = **stored;
     if (record.header.kind == RecordKind::lost)
       found.last = std::get<replication::LostRecord>(*record.record).end;
@@ -43,7 +43,7 @@ Result<LossRecords> read_loss_records(Folder& folder, const SegmentHeader& segme
 // A copy's doubt begins in an opening. A doubt that begins in a record is the finding of other members (OC7, OC9).
 Result<std::optional<replication::LogEnd>> lost_before_copy(Folder& folder) {
   const auto segments = list_segments(folder);
-  if (!segments) return tl::unexpected(segments.error());
+  if (!segments) return std::unexpected(segments.error());
   const ListedSegment* doubting = nullptr;
   const auto as_result = [&](replication::LogEnd lost) {
     return doubting != nullptr || are_copies(*segments) ? std::optional(lost) : std::nullopt;
@@ -51,7 +51,7 @@ Result<std::optional<replication::LogEnd>> lost_before_copy(Folder& folder) {
   for (const ListedSegment& segment : std::views::reverse(*segments)) {
     if (!segment.opening) continue;
     const auto records = read_loss_records(folder, segment.header);
-    if (!records) return tl::unexpected(records.error());
+    if (!records) return std::unexpected(records.error());
     if (doubting != nullptr && records->next_file != doubting->header.file) break;
     if (records->last == replication::beyond_every_log)
       return failure(std::errc::operation_not_permitted,

@@ -73,7 +73,7 @@ class MemoryStore final : public ObjectStore {
     });
   }
   Result<std::string> get(const std::string& key) override {
-    if (const auto found = probe(key); !found) return tl::unexpected(found.error());
+    if (const auto found = probe(key); !found) return std::unexpected(found.error());
     world_.traffic.read_bytes += world_.objects.at(key).size();
     return world_.objects.at(key);
   }

@@ -7,17 +7,17 @@ namespace bellwether::codec_append_test {
 namespace {
 
 // With "bytes" for the body, where there is one.
-tl::expected<Tagged, PacketError> append(const std::string& fields, std::string_view body = {}) {
+std::expected<Tagged, PacketError> append(const std::string& fields, std::string_view body = {}) {
   const std::string bytes = body.empty() ? "" : R"(,"bytes":)" + std::to_string(body.size());
   return decode(R"({"type":"append")" + fields + bytes + "}", Bytes::copy_of(body));
 }
 
-AppendRequest read(const tl::expected<Tagged, PacketError>& result) {
+AppendRequest read(const std::expected<Tagged, PacketError>& result) {
   EXPECT_TRUE(result) << result.error().answer.message;
   return result ? std::get<AppendRequest>(result->packet) : AppendRequest{};
 }
 
-void expect_bad(const tl::expected<Tagged, PacketError>& result, std::string_view named) {
+void expect_bad(const std::expected<Tagged, PacketError>& result, std::string_view named) {
   ASSERT_FALSE(result) << named;
   EXPECT_EQ(result.error().answer.code, ErrorCode::bad_packet);
   EXPECT_NE(result.error().answer.message.find(named), std::string::npos) << result.error().answer.message;

@@ -14,7 +14,7 @@ namespace {
 constexpr std::size_t body_max = limits::client_body_bytes_max;
 
 // All that a reader of the line tells, in one text.
-std::string told(const tl::expected<HeaderLine, PacketError>& header, const std::string& body) {
+std::string told(const std::expected<HeaderLine, PacketError>& header, const std::string& body) {
   if (!header) return "no line: " + encode(header.error().answer, header.error().id).header;
   const auto packet = decode(*header, Bytes::copy_of(body));
   const std::string front = header->id + "/" + std::to_string(header->body_bytes) + ": ";

@@ -10,7 +10,7 @@
 namespace bellwether::codec_round_trip_test {
 namespace {
 
-tl::expected<Tagged, PacketError> decoded(const EncodedPacket& packet) {
+std::expected<Tagged, PacketError> decoded(const EncodedPacket& packet) {
   const std::string_view line(packet.header.data(), packet.header.size() - 1);
   return decode(line, Bytes::copy_of(body_of(packet)));
 }

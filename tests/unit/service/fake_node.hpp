@@ -22,9 +22,9 @@ class FakeStore : public StoreService {
     run(command, std::move(done));
   }
   void run(const command::Command& command, OnOutcome done) {
-    if (error) return done(tl::unexpected(*error));
+    if (error) return done(std::unexpected(*error));
     if (is_full && command::may_grow(command))
-      return done(tl::unexpected(refusal(ErrorCode::store_full, "the store is full")));
+      return done(std::unexpected(refusal(ErrorCode::store_full, "the store is full")));
     std::string bytes;
     command::write(bytes, command);
     const CommandGroup group{.count = 1, .bytes = static_cast<std::uint32_t>(bytes.size())};
@@ -39,17 +39,17 @@ class FakeStore : public StoreService {
     asked = freshness;
     if (freshness != Freshness::present) asked_for_client = freshness;
     if (freshness == Freshness::present && own_copy) return done(*own_copy);
-    if (error) return done(tl::unexpected(*error));
+    if (error) return done(std::unexpected(*error));
     done(store);
   }
   Revision known_revision() override { return own_copy.value_or(store).revision(); }
   void renew(const SessionId& session, OnRenewed done) override {
-    if (error) return done(tl::unexpected(*error));
+    if (error) return done(std::unexpected(*error));
     if (on_renewal) on_renewal(session);
     done(store.sessions().find(session) != nullptr);
   }
   void ask_time_left(const SessionId& session, OnTimeLeft done) override {
-    if (error) return done(tl::unexpected(*error));
+    if (error) return done(std::unexpected(*error));
     const Session* found = store.sessions().find(session);
     std::optional<std::uint64_t> left;
     if (found != nullptr) left = time_left ? time_left(*found) : found->ttl_ms;

@@ -24,8 +24,9 @@ TEST(CollectorResponse, CountsRejectedSpansInEverySpelling) {
 
 TEST(CollectorResponse, RejectsNothingWithoutACount) {
   for (const char* body :
-       {"", "{}", R"({"partialSuccess":{}})", R"({"rejectedSpans":-1})", R"({"rejectedSpans")",
-        R"({"errorMessage":")", R"({"errorMessage":"no \"rejectedSpans\":5"})"})
+       {"", "{}", R"({"partialSuccess":{}})", R"({"partialSuccess":7})",
+        R"({"partialSuccess":{"rejectedSpans":-1}})", R"({"partialSuccess":{"rejectedSpans")",
+        R"({"partialSuccess":{"errorMessage":"no \"rejectedSpans\":5"}})"})
     EXPECT_EQ(verdict_of(parsed(ok + "\r\n" + body).response()).value().spans, 0U) << body;
 }
 
@@ -38,8 +39,9 @@ TEST(CollectorResponse, IsNoWebPage) {
 
 TEST(CollectorResponse, IsCompleteWithItsBody) {
   for (const std::string& response :
-       {ok + "content-LENGTH: 20\r\n\r\n{\"rejectedSpans\":12}",
-        ok + "Transfer-Encoding: chunked\r\n\r\n5\r\n{\"rej\r\nf\r\nectedSpans\":12}\r\n0\r\n\r\n"}) {
+       {ok + "content-LENGTH: 39\r\n\r\n{\"partialSuccess\":{\"rejectedSpans\":12}}",
+        ok + "Transfer-Encoding: "
+             "chunked\r\n\r\n17\r\n{\"partialSuccess\":{\"rej\r\n10\r\nectedSpans\":12}}\r\n0\r\n\r\n"}) {
     for (std::size_t size = 0; size < response.size(); ++size)
       EXPECT_FALSE(has_verdict(parsed(response.substr(0, size)))) << response.substr(0, size);
     EXPECT_TRUE(has_verdict(parsed(response)));

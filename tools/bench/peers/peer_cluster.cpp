@@ -37,7 +37,7 @@ Result<std::string> output_of(InterruptibleLoop& loop, const std::vector<std::st
   asio::posix::stream_descriptor from(loop.io(), ends[0]);
   const Result<pid_t> process = start_process(words, log, ends[1]);
   close(ends[1]);
-  if (!process) return tl::unexpected(process.error());
+  if (!process) return std::unexpected(process.error());
   std::string text;
   asio::async_read(from, asio::dynamic_buffer(text),
                    [&](asio::error_code, std::size_t) { loop.io().stop(); });
@@ -70,14 +70,14 @@ std::vector<std::string> words_of(const PeerLoad& load, const LoadOptions& optio
 
 Result<Figures> run_load(InterruptibleLoop& loop, const PeerLoad& load, const LoadOptions& options) {
   const auto output = output_of(loop, words_of(load, options), load.directory + "/bellwether-peer-load.log");
-  if (!output) return tl::unexpected(output.error());
+  if (!output) return std::unexpected(output.error());
   return figures_of(*output, options.duration);
 }
 
 Result<std::unique_ptr<PeerCluster>> PeerCluster::start(const Peer& peer, std::size_t nodes,
                                                         const std::string& parent_directory) {
   auto group = ProcessGroup::make(parent_directory);
-  if (!group) return tl::unexpected(std::move(group.error()));
+  if (!group) return std::unexpected(std::move(group.error()));
   auto cluster = std::make_unique<PeerCluster>(peer.name, std::move(*group));
   ProcessGroup& processes = *cluster->nodes_;
   std::vector<PeerNode> layout;
@@ -92,7 +92,7 @@ Result<std::unique_ptr<PeerCluster>> PeerCluster::start(const Peer& peer, std::s
   for (std::size_t i = 0; i < nodes; ++i) {
     const Result<void> started =
         processes.start(peer.name + "-" + std::to_string(i + 1), peer.prepare(layout, i));
-    if (!started) return tl::unexpected(started.error());
+    if (!started) return std::unexpected(started.error());
   }
   return cluster;
 }
@@ -103,7 +103,7 @@ Result<Figures> PeerCluster::measure(InterruptibleLoop& loop, const Versus& vers
                       nodes_->directory(), versus.what};
   auto figures = run_load(loop, load, options);
   if (!loop.is_interrupted()) {
-    if (const Result<void> alive = nodes_->check(); !alive) return tl::unexpected(alive.error());
+    if (const Result<void> alive = nodes_->check(); !alive) return std::unexpected(alive.error());
   }
   return figures;
 }

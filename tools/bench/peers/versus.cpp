@@ -91,7 +91,7 @@ class Rounds {
 
   Result<void> own_turn() {
     auto cluster = Cluster::start(*options().own);
-    if (!cluster) return tl::unexpected(cluster.error());
+    if (!cluster) return std::unexpected(cluster.error());
     if (auto checked = refuse_quick_builds(options(), (*cluster)->addresses()); !checked) return checked;
     const Versus& versus = *options().versus;
     const auto measure_ours = [&](const LoadOptions& load) -> Result<Figures> {
@@ -109,14 +109,14 @@ class Rounds {
     cluster->reset();  // as in a run of its own: it would be in the floor's way
     if (!done || !options().floor) return done;
     auto floor = measure_floor(options().own->parent_directory, options().own->nodes);
-    if (!floor) return tl::unexpected(floor.error());
+    if (!floor) return std::unexpected(floor.error());
     comparison_.floors.push_back(*floor);
     return {};
   }
 
   Result<void> turn_of(const Peer& peer) {
     auto cluster = PeerCluster::start(peer, options().own->nodes, options().own->parent_directory);
-    if (!cluster) return tl::unexpected(cluster.error());
+    if (!cluster) return std::unexpected(cluster.error());
     return turn(peer.name, options().versus->is_of_store() ? store_shapes : peer.best,
                 [&](const LoadOptions& load) { return (*cluster)->measure(loop_, *options().versus, load); });
   }
@@ -130,12 +130,12 @@ class Rounds {
       if (common.warm_up.count() == 0) break;
       const LoadShape& shape = shapes[static_cast<std::size_t>(kind)];
       const auto warmed = measure_load(load_of(shape, common, {}, common.warm_up / 2));
-      if (!warmed) return tl::unexpected(warmed.error());
+      if (!warmed) return std::unexpected(warmed.error());
     }
     for (Series& each : comparison_.series) {
       if (each.system != system) continue;
       auto figures = measure_load(load_of(each.shape, common, common.warm_up / 4, common.duration));
-      if (!figures) return tl::unexpected(figures.error());
+      if (!figures) return std::unexpected(figures.error());
       each.rounds.push_back(*figures);
     }
     return {};

@@ -64,7 +64,7 @@ void ByteDisk::retain(const storage::Retention& retention) {
 Result<void> ByteDisk::reset(Index decided, std::vector<Record> records) {
   if (auto removed = storage::remove_checkpoints_after(*files_->folder(), decided); !removed) return removed;
   const auto state = format(std::move(records)).and_then([this] { return look(); });
-  if (!state) return tl::unexpected(state.error());
+  if (!state) return std::unexpected(state.error());
   if (!has_file(".manifest")) return {};
   const auto folder = files_->folder();
   return storage::fit_archive_after_reset(*folder, storage::list_segments(*folder)->front().header.log,
@@ -79,7 +79,7 @@ Index ByteDisk::stored_cleaned_at() const {
 }
 
 Result<void> ByteDisk::format(std::vector<Record> records) {
-  if (auto begun = begin(); !begun) return tl::unexpected(std::move(begun.error()));
+  if (auto begun = begin(); !begun) return std::unexpected(std::move(begun.error()));
   Records numbered;
   for (Record& record : records) numbered.push_back({numbered.size() + 1, std::move(record)});
   hand_over(numbered);
@@ -99,7 +99,7 @@ Result<StableState> ByteDisk::begin() {
   auto folder = std::make_unique<WatchedFolder>(
       files_->folder(), [this] { interrupt_read(); }, free_bytes);
   auto opened = storage::open_log(std::move(folder), options_, {});
-  if (!opened) return tl::unexpected(std::move(opened.error()));
+  if (!opened) return std::unexpected(std::move(opened.error()));
   auto state = std::move(opened->state);
   const Index base = opened->report.base;
   log_ = std::make_unique<storage::LogFiles>(*std::move(opened), options_, jobs_, jobs_,
@@ -111,13 +111,13 @@ Result<StableState> ByteDisk::begin() {
 Result<StableState> ByteDisk::look() const {
   const auto folder = files_->folder();
   if (auto forgotten = storage::forget_newest_segments(*folder); !forgotten)
-    return tl::unexpected(std::move(forgotten.error()));
+    return std::unexpected(std::move(forgotten.error()));
   const auto segments = storage::list_segments(*folder);
-  if (!segments) return tl::unexpected(segments.error());
+  if (!segments) return std::unexpected(segments.error());
   if (segments->empty()) return failure(std::errc::no_such_file_or_directory, "there is no log");
   auto reading = storage::read_log(*folder, *segments, {});
   if (!reading && is_harmed_) reading = storage::read_log(*folder, *segments, {}, storage::OnDamage::go_on);
-  if (!reading) return tl::unexpected(std::move(reading.error()));
+  if (!reading) return std::unexpected(std::move(reading.error()));
   return std::move(reading->state);
 }
 
@@ -135,24 +135,24 @@ Result<std::map<Index, EntryPtr>> ByteDisk::read_entries() const {
   const auto visited = visit_records([&](const storage::SegmentHeader&, const storage::StoredRecord& stored) {
     note_entries(stored, entries);
   });
-  if (!visited) return tl::unexpected(visited.error());
+  if (!visited) return std::unexpected(visited.error());
   return entries;
 }
 
 Result<void> ByteDisk::visit_records(const VisitRecord& visit) const {
   const auto folder = files_->folder();
   const auto segments = storage::list_segments(*folder);
-  if (!segments) return tl::unexpected(segments.error());
+  if (!segments) return std::unexpected(segments.error());
   for (const storage::ListedSegment& segment : *segments) {
     const auto disk = folder->open(storage::segment_name(segment.header.number));
-    if (!disk) return tl::unexpected(disk.error());
+    if (!disk) return std::unexpected(disk.error());
     storage::FileWindow window(**disk);
     storage::RecordReader records(
         segment.header, segment.header.records_start(),
         [&](std::uint64_t position, std::size_t count) { return window.view(position, count); });
     for (;;) {
       const auto stored = records.next();
-      if (!stored) return tl::unexpected(stored.error());
+      if (!stored) return std::unexpected(stored.error());
       if (!*stored) break;
       visit(segment.header, **stored);
     }
@@ -191,7 +191,7 @@ Result<void> ByteDisk::sync(RecordNumber upto) {
   if (!log_->writer().is_all_durable()) {  // hints came last
     auto synced = log_->sync();
     has_failed_ = !synced;
-    if (!synced) return tl::unexpected(std::move(synced.error()));
+    if (!synced) return std::unexpected(std::move(synced.error()));
   }
   if (shows_earlier_ones) misdirected_ = Misdirected::no;
   if (writes) note_misdirected();
@@ -201,7 +201,7 @@ Result<void> ByteDisk::sync(RecordNumber upto) {
 Result<void> ByteDisk::wake_writer() {
   if (has_failed_) return {};
   auto done = log_->writer().write({});
-  if (done && log_->writer().has_to_sync()) done = log_->sync().map([](RecordNumber) {});
+  if (done && log_->writer().has_to_sync()) done = log_->sync().transform([](RecordNumber) {});
   has_failed_ = !done;
   return done;
 }
@@ -221,7 +221,7 @@ Result<void> ByteDisk::write_and_sync(Records records) {
     read_before_sync(*shared);
     do_some_jobs();
     if (!log_->writer().has_to_sync()) continue;
-    if (auto synced = log_->sync(); !synced) return tl::unexpected(std::move(synced.error()));
+    if (auto synced = log_->sync(); !synced) return std::unexpected(std::move(synced.error()));
   }
   do_some_jobs();
   has_failed_ = false;
@@ -269,7 +269,7 @@ replication::SnapshotPtr ByteDisk::base_upto(Index limit) {
 Result<Bytes> ByteDisk::read_state(Index index, std::uint64_t position, std::uint64_t count) {
   auto bytes = log_->read_state(index, position, count);
   while (bytes && !*bytes) bytes = log_->read_state(index, position, count);
-  if (!bytes) return tl::unexpected(std::move(bytes.error()));
+  if (!bytes) return std::unexpected(std::move(bytes.error()));
   return **std::move(bytes);
 }
 

@@ -60,11 +60,11 @@ bool read_reset_field(std::string_view name, const Json& value, OffsetReset& res
 
 }  // namespace
 
-tl::expected<std::string, Refusal> group_in_path(const Request& request) {
+std::expected<std::string, Refusal> group_in_path(const Request& request) {
   return reader_name_in(name_in_path(request, 2));
 }
 
-tl::expected<std::string, Refusal> reader_name_in(std::string_view encoded) {
+std::expected<std::string, Refusal> reader_name_in(std::string_view encoded) {
   std::string name = percent_decoded(encoded);
   if (!command::is_group_name(name))
     return not_understood("that is not a valid group name",
@@ -72,11 +72,11 @@ tl::expected<std::string, Refusal> reader_name_in(std::string_view encoded) {
   return name;
 }
 
-tl::expected<OffsetReset, Refusal> read_offset_reset(std::string_view body, std::uint64_t now_ms) {
+std::expected<OffsetReset, Refusal> read_offset_reset(std::string_view body, std::uint64_t now_ms) {
   constexpr std::string_view example =
       R"(send {"offset":18}, {"partition":2,"offset":18}, {"offset":[18,5,0]}, {"offset":"earliest"}, {"offset":"latest"} or {"since":"2h"})";
   const auto object = parse_object(body, offset_fields, example);
-  if (!object) return tl::unexpected(object.error());
+  if (!object) return std::unexpected(object.error());
   if (object->count("offset") + object->count("since") + object->count("shift") != 1)
     return not_understood(R"(the body needs exactly one of "offset", "since" and "shift")", example);
   OffsetReset reset;
@@ -106,11 +106,11 @@ tl::expected<OffsetReset, Refusal> read_offset_reset(std::string_view body, std:
   return reset;
 }
 
-tl::expected<std::string, Refusal> read_group_configs(std::string_view body) {
+std::expected<std::string, Refusal> read_group_configs(std::string_view body) {
   constexpr std::string_view example =
       R"(send {"configs":{"share.delivery.count.limit":"3"}}; null restores a default)";
   const auto object = parse_object(body, group_fields, example);
-  if (!object) return tl::unexpected(object.error());
+  if (!object) return std::unexpected(object.error());
   const auto configs = object->find("configs");
   if (configs == object->end() || !configs->is_object())
     return not_understood(R"("configs" is not an object)", example);

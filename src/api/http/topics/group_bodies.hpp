@@ -12,8 +12,8 @@ constexpr std::string_view offset_fields =
     "offset,since,shift,partition,topic_id,back,dry_run,create,type,window";
 constexpr std::string_view group_fields = "configs";
 
-tl::expected<std::string, Refusal> group_in_path(const Request& request);
-tl::expected<std::string, Refusal> reader_name_in(std::string_view encoded);
+std::expected<std::string, Refusal> group_in_path(const Request& request);
+std::expected<std::string, Refusal> reader_name_in(std::string_view encoded);
 
 struct OffsetReset {
   enum class To { offsets, start, end, time, shift };
@@ -36,8 +36,8 @@ struct OffsetReset {
   bool is_reset = false;
 };
 // `now_ms` is what a time such as 2h counts from.
-tl::expected<OffsetReset, Refusal> read_offset_reset(std::string_view body, std::uint64_t now_ms);
+std::expected<OffsetReset, Refusal> read_offset_reset(std::string_view body, std::uint64_t now_ms);
 // Returns the edits for command::ConfigureGroup.
-tl::expected<std::string, Refusal> read_group_configs(std::string_view body);
+std::expected<std::string, Refusal> read_group_configs(std::string_view body);
 
 }  // namespace bellwether::http

@@ -295,7 +295,7 @@ void commit_offsets(const TopicCall::Ptr& call, const Moving& moving) {
   const bool is_audited =
       !moving.is_commit() || moving.is_share() || service::rewinds(commit, moving.before.get());
   const std::string what = is_audited ? service::describe(commit, moving.before.get(), call->topics()) : "";
-  auto ran = [call, moving, what](const tl::expected<Outcome, ErrorAnswer>& outcome) {
+  auto ran = [call, moving, what](const std::expected<Outcome, ErrorAnswer>& outcome) {
     call->resume();
     call->audit(service::audit_of(what, outcome));
     if (!outcome) return call->refuse(outcome.error());
@@ -435,7 +435,7 @@ void change_group_configs(const TopicCall::Ptr& call, const std::string& name, c
                           const std::string& configs_after) {
   const command::ConfigureGroup change{name, edits};
   auto ran = [call, name, configs_after,
-              what = service::describe(change)](const tl::expected<Outcome, ErrorAnswer>& outcome) {
+              what = service::describe(change)](const std::expected<Outcome, ErrorAnswer>& outcome) {
     call->resume();
     call->audit(service::audit_of(what, outcome));
     if (!outcome) return call->refuse(outcome.error());
@@ -461,7 +461,7 @@ void begin_to_configure_group(const TopicCall::Ptr& call) {
 }
 
 void delete_group(const std::string& name, const TopicCall::Ptr& call) {
-  auto ran = [call, name](const tl::expected<Outcome, ErrorAnswer>& outcome) {
+  auto ran = [call, name](const std::expected<Outcome, ErrorAnswer>& outcome) {
     call->resume();
     call->audit(service::audit_of(service::describe(command::DeleteGroup{name}), outcome));
     if (!outcome) return call->refuse(outcome.error());
@@ -504,7 +504,7 @@ void delete_offsets(const TopicCall::Ptr& call, const std::string& group,
                     const std::vector<PartitionId>& partitions, const command::GroupFence& fence) {
   const command::DeleteOffsets removal{group, partitions, fence};
   auto ran = [call, group, what = service::describe(removal, call->topics())](
-                 const tl::expected<Outcome, ErrorAnswer>& outcome) {
+                 const std::expected<Outcome, ErrorAnswer>& outcome) {
     call->resume();
     call->audit(service::audit_of(what, outcome));
     if (!outcome) return call->refuse(outcome.error());

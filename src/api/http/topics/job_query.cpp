@@ -37,7 +37,7 @@ std::string reason_in(std::string_view query) {
   return reason;
 }
 
-tl::expected<JobsRequest, Refusal> with_take_parameters(JobsRequest call, std::string_view query) {
+std::expected<JobsRequest, Refusal> with_take_parameters(JobsRequest call, std::string_view query) {
   call.limit = number_of(query_value(query, "limit").value_or("1")).value_or(0);
   if (call.limit < 1 || call.limit > jobs_per_call_max)
     return not_understood("limit is not a number from 1 to 100", "take more jobs by several calls");
@@ -47,7 +47,7 @@ tl::expected<JobsRequest, Refusal> with_take_parameters(JobsRequest call, std::s
   return call;
 }
 
-tl::expected<JobsRequest, Refusal> with_claim_parameters(JobsRequest call, std::string_view query) {
+std::expected<JobsRequest, Refusal> with_claim_parameters(JobsRequest call, std::string_view query) {
   call.holder = number_of(query_value(query, "holder").value_or("")).value_or(0);
   call.delay_ms = milliseconds_in(query_value(query, "for").value_or(""), job_wait_ms_max);
   if (call.holder == 0 || !call.delay_ms)
@@ -56,7 +56,7 @@ tl::expected<JobsRequest, Refusal> with_claim_parameters(JobsRequest call, std::
   return call;
 }
 
-tl::expected<JobsRequest, Refusal> with_release_parameters(JobsRequest call, std::string_view query) {
+std::expected<JobsRequest, Refusal> with_release_parameters(JobsRequest call, std::string_view query) {
   if (const auto delay = query_value(query, "delay")) {
     call.delay_ms = milliseconds_in(*delay, job_delay_ms_max);
     if (!call.delay_ms) return not_understood("delay is not a duration of at most 1h", "write delay=10m");
@@ -65,7 +65,7 @@ tl::expected<JobsRequest, Refusal> with_release_parameters(JobsRequest call, std
   return call;
 }
 
-tl::expected<JobsRequest, Refusal> with_receipts(JobsRequest call, std::string_view query) {
+std::expected<JobsRequest, Refusal> with_receipts(JobsRequest call, std::string_view query) {
   constexpr std::string_view hint =
       "send receipt=R in the query as take has returned it, or up to 100 receipts with commas between them";
   for_each_item(percent_decoded(query_value(query, "receipt").value_or("")),
@@ -81,10 +81,10 @@ tl::expected<JobsRequest, Refusal> with_receipts(JobsRequest call, std::string_v
 }
 
 // A topic's name has no comma, so the path of a `take` can list several (PA3).
-tl::expected<std::vector<std::string>, Refusal> topics_in_path(const Request& request, bool is_take) {
+std::expected<std::vector<std::string>, Refusal> topics_in_path(const Request& request, bool is_take) {
   const std::string list = percent_decoded(name_in_path(request, 3));
   if (!list.contains(','))
-    return log_in_path(request).map([](const std::string& name) { return std::vector{name}; });
+    return log_in_path(request).transform([](const std::string& name) { return std::vector{name}; });
   if (!is_take) return not_understood("only take has several topics", "name the topic of the job");
   std::vector<std::string> names;
   for (const auto item : std::views::split(list, ',')) {
@@ -102,10 +102,10 @@ tl::expected<std::vector<std::string>, Refusal> topics_in_path(const Request& re
 
 }  // namespace
 
-tl::expected<JobsRequest, Refusal> read_job_call(const Request& request) {
+std::expected<JobsRequest, Refusal> read_job_call(const Request& request) {
   using enum JobsRequest::Action;
   auto group = group_in_path(request);
-  if (!group) return tl::unexpected(group.error());
+  if (!group) return std::unexpected(group.error());
   const auto [path, query] = target_of(request);
   const JobsRequest::Action action = path.ends_with("/take")      ? take
                                      : path.ends_with("/accept")  ? accept
@@ -114,7 +114,7 @@ tl::expected<JobsRequest, Refusal> read_job_call(const Request& request) {
                                      : path.ends_with("/claim")   ? claim
                                                                   : renew;
   const auto topics = topics_in_path(request, action == take);
-  if (!topics) return tl::unexpected(topics.error());
+  if (!topics) return std::unexpected(topics.error());
   JobsRequest call{action, Bytes::of(*std::move(group)), topics->front()};
   call.later_topics.assign(topics->begin() + 1, topics->end());
   if (action == claim) return with_claim_parameters(std::move(call), query);

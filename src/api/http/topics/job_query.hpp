@@ -3,12 +3,13 @@
 // Threads: no state.
 #pragma once
 
+#include <expected>
+
 #include "api/http/request.hpp"
-#include "base/expected.hpp"
 
 namespace bellwether::http {
 
 // The path must be that of a worker's route, whose last word is the action.
-tl::expected<JobsRequest, Refusal> read_job_call(const Request& request);
+std::expected<JobsRequest, Refusal> read_job_call(const Request& request);
 
 }  // namespace bellwether::http

@@ -8,7 +8,7 @@
 namespace bellwether::http {
 namespace {
 
-tl::expected<OffsetReset, Refusal> read_library_commit(std::string_view body, std::uint64_t now_ms) {
+std::expected<OffsetReset, Refusal> read_library_commit(std::string_view body, std::uint64_t now_ms) {
   constexpr std::string_view hint = "use PUT /v1/groups/GROUP/TOPIC, or upgrade bellwetherctl";
   const auto object = parse_object(body, library_commit_fields, hint);
   if (!object) return not_understood(object.error().why.message, hint);

@@ -146,7 +146,7 @@ bool LocalCluster::await(Task task) {
   return !is_closed_;
 }
 
-tl::unexpected<Error> LocalCluster::fail(int status, const ErrorAnswer& error) {
+std::unexpected<Error> LocalCluster::fail(int status, const ErrorAnswer& error) {
   const std::string text = error.message + (error.hint.empty() ? "" : " (" + error.hint + ")");
   failures_[text] = {status, error};
   const std::errc code = status == 404   ? redrive::not_found
@@ -204,7 +204,7 @@ Result<void> LocalCluster::flush() {
         append_error_ = appended.error();
     }
   }
-  if (append_error_) return tl::unexpected(*append_error_);
+  if (append_error_) return std::unexpected(*append_error_);
   return {};
 }
 

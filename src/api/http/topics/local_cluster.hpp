@@ -53,7 +53,7 @@ class LocalCluster final : public redrive::Cluster {
   // Blocks until the I/O thread has run the task. Returns false if it never will.
   bool await(Task task);
   void wake_request();
-  tl::unexpected<Error> fail(int status, const ErrorAnswer& error);
+  std::unexpected<Error> fail(int status, const ErrorAnswer& error);
   Result<void> append_batch(const std::string& topic, std::uint32_t partition, records::BatchBuilder batch);
 
   asio::awaitable<void> serve_call(const redrive::Call* call, Response* response);

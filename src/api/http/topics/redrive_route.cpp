@@ -34,17 +34,17 @@ const std::shared_ptr<bool>& running_redrives() {
   return mark;
 }
 
-tl::expected<redrive::Terms, Refusal> read_redrive_terms(const Request& request) {
+std::expected<redrive::Terms, Refusal> read_redrive_terms(const Request& request) {
   const auto group = group_in_path(request);
-  if (!group) return tl::unexpected(group.error());
+  if (!group) return std::unexpected(group.error());
   if (const auto why = service::refuse(request.grant, service::OfGroup{*group}))
-    return tl::unexpected(Refusal{403, *why});
+    return std::unexpected(Refusal{403, *why});
   const std::string_view query = target_of(request).query;
   const auto typed = query_value(query, "limit");
   const std::uint64_t limit = typed ? number_of(*typed).value_or(0) : redriven_letters_max;
   if (limit < 1 || limit > redriven_letters_max)
-    return tl::unexpected(refuse(400, ErrorCode::bad_packet, "limit is not a number from 1 to 10000",
-                                 "redrive more by several calls"));
+    return std::unexpected(refuse(400, ErrorCode::bad_packet, "limit is not a number from 1 to 10000",
+                                  "redrive more by several calls"));
   return redrive::Terms{.group = *group,
                         .limit = limit,
                         .is_dry_run = has_flag(query, "dry_run"),

@@ -1,6 +1,7 @@
 #include "api/http/topics/timer_records.hpp"
 
 #include <chrono>
+#include <expected>
 #include <span>
 #include <string_view>
 #include <utility>
@@ -8,7 +9,6 @@
 #include "api/http/calls.hpp"
 #include "api/http/query_names.hpp"
 #include "base/checksum.hpp"
-#include "base/expected.hpp"
 #include "base/hex.hpp"
 #include "base/percent.hpp"
 #include "base/random_name.hpp"
@@ -35,24 +35,24 @@ std::optional<Refusal> refuse_timer_id(std::string_view id) {
   return bad_timer("the id is not 1 to 255 bytes long", "send one such as id=order-17");
 }
 
-tl::expected<std::uint64_t, Refusal> read_due_ms(const std::optional<std::string>& at,
-                                                 const std::optional<std::string>& delay,
-                                                 std::uint64_t now_ms) {
+std::expected<std::uint64_t, Refusal> read_due_ms(const std::optional<std::string>& at,
+                                                  const std::optional<std::string>& delay,
+                                                  std::uint64_t now_ms) {
   if (at.has_value() == delay.has_value())
-    return tl::unexpected(bad_timer(at ? "a timer cannot have both at and delay" : "the timer has no time",
-                                    "send either delay=15m or at=2030-01-31T09:00:00Z"));
+    return std::unexpected(bad_timer(at ? "a timer cannot have both at and delay" : "the timer has no time",
+                                     "send either delay=15m or at=2030-01-31T09:00:00Z"));
   if (at) {
     if (const auto due_ms = records::parse_due_time(*at)) return *due_ms;
-    return tl::unexpected(bad_timer("at is not a valid time", records::due_time_rule));
+    return std::unexpected(bad_timer("at is not a valid time", records::due_time_rule));
   }
   const auto duration = settings::read_duration(*delay);
-  if (!duration) return tl::unexpected(bad_timer("delay is not a valid duration", duration.error().what));
+  if (!duration) return std::unexpected(bad_timer("delay is not a valid duration", duration.error().what));
   // The clock is truncated to milliseconds, so the delay could otherwise end up to one of them early.
   const auto delay_ms =
       static_cast<std::uint64_t>(std::chrono::ceil<std::chrono::milliseconds>(*duration).count());
   const std::uint64_t due_ms = now_ms + delay_ms + (delay_ms > 0 ? 1 : 0);
   if (due_ms < records::due_ms_end) return due_ms;
-  return tl::unexpected(bad_timer("the delay ends after the year 2100", "send a shorter one"));
+  return std::unexpected(bad_timer("the delay ends after the year 2100", "send a shorter one"));
 }
 
 // A retry has to get the id of the first attempt, so an idempotency key determines the id. Keys belong to a client's name.

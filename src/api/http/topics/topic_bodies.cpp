@@ -17,8 +17,8 @@ namespace bellwether::http {
 
 using Json = nlohmann::json;
 
-tl::unexpected<Refusal> not_understood(std::string message, std::string_view hint) {
-  return tl::unexpected(refuse(400, ErrorCode::bad_packet, std::move(message), std::string(hint)));
+std::unexpected<Refusal> not_understood(std::string message, std::string_view hint) {
+  return std::unexpected(refuse(400, ErrorCode::bad_packet, std::move(message), std::string(hint)));
 }
 
 std::string_view name_in_path(const Request& request, std::size_t position) {
@@ -39,20 +39,20 @@ std::size_t counted_values(const Json& value) {
 
 }  // namespace
 
-tl::expected<Json, Refusal> parse_object(std::string_view body, std::string_view fields,
-                                         std::string_view example, std::size_t bytes_max) {
+std::expected<Json, Refusal> parse_object(std::string_view body, std::string_view fields,
+                                          std::string_view example, std::size_t bytes_max) {
   if (body.size() > bytes_max) {
     const std::string limit = std::to_string(bytes_max / bellwether::limits::kib) + " KiB";
-    return tl::unexpected(
+    return std::unexpected(
         refuse(413, ErrorCode::too_large, "the body is over " + limit, std::string(example)));
   }
-  if (is_no_body(body)) return tl::expected<Json, Refusal>(tl::in_place, Json::object());
+  if (is_no_body(body)) return std::expected<Json, Refusal>(std::in_place, Json::object());
   if (excess_of(body, {.depth_max = 4, .values_max = limits::json_body_values_max}) != JsonExcess::none)
     return not_understood("the body is not an object with plain fields", example);
   Json object = Json::parse(body, nullptr, false);
   if (!object.is_object()) return not_understood("the body is not a JSON object", example);
   for (const auto& [name, value] : object.get_ref<const Json::object_t&>()) {
-    if (auto refusal = refuse_unknown_field(name, fields)) return tl::unexpected(*std::move(refusal));
+    if (auto refusal = refuse_unknown_field(name, fields)) return std::unexpected(*std::move(refusal));
   }
   // The parser keeps only the last value of a repeated field.
   if (excess_of(body, {.values_max = counted_values(object)}) != JsonExcess::none)
@@ -85,7 +85,7 @@ std::optional<std::uint64_t> size_in(const Json& value) {
 }
 
 // Returns the edits of the topic's configs. A null restores the default.
-tl::expected<std::string, Refusal> policy_edits_in(const Json& object, std::string_view edits_by_name) {
+std::expected<std::string, Refusal> policy_edits_in(const Json& object, std::string_view edits_by_name) {
   std::string edits;
   const auto add = [&edits](const char* config, const Json& value, const std::string& text) {
     edits += value.is_null() ? config_edit(config, std::nullopt) : config_edit(config, text);
@@ -166,25 +166,25 @@ bool contradict(const std::string& edits, const std::string& other_edits) {
   return policy_of(edit_configs({}, edits + other_edits)) != policy_of(edit_configs({}, other_edits + edits));
 }
 
-tl::unexpected<Refusal> contradicting_config() {
+std::unexpected<Refusal> contradicting_config() {
   return not_understood(R"(a field and a config in "configs" give one setting different values)",
                         "change both, or leave one of them out");
 }
 
 }  // namespace
 
-tl::expected<std::string, Refusal> log_in_path(const Request& request) {
+std::expected<std::string, Refusal> log_in_path(const Request& request) {
   std::string name = percent_decoded(name_in_path(request, name_in_path(request, 1) == "topics" ? 2 : 3));
   if (!is_log_name(name)) return not_understood("the path has no valid topic name", log_name_rule);
   return name;
 }
 
-tl::expected<TopicChange, Refusal> read_topic_settings(std::string_view body, std::string_view topic) {
+std::expected<TopicChange, Refusal> read_topic_settings(std::string_view body, std::string_view topic) {
   constexpr std::string_view example =
       R"(send {"partitions":4,"retention":"7d"}, or one of the two; "retention":null leaves only the nodes' retention)";
   const auto object = parse_object(body, topic_fields, example, limits::topic_body_bytes_max);
-  if (!object) return tl::unexpected(object.error());
-  if (auto refusal = refuse_descriptive_fields(*object, topic)) return tl::unexpected(*std::move(refusal));
+  if (!object) return std::unexpected(object.error());
+  if (auto refusal = refuse_descriptive_fields(*object, topic)) return std::unexpected(*std::move(refusal));
   TopicChange change;
   change.log = topic;
   if (const auto configs = object->find("configs"); configs != object->end()) {
@@ -207,7 +207,7 @@ tl::expected<TopicChange, Refusal> read_topic_settings(std::string_view body, st
     change.retain_ms = retain_ms;
   }
   auto edits = policy_edits_in(*object, change.edits_by_name);
-  if (!edits) return tl::unexpected(edits.error());
+  if (!edits) return std::unexpected(edits.error());
   if (contradict(change.edits_by_name, *edits)) return contradicting_config();
   change.config_edits = change.edits_by_name + *edits;
   if (change.config_edits.size() > 2 * bellwether::limits::topic_configs_bytes_max)

@@ -3,29 +3,29 @@
 #pragma once
 
 #include <cstdint>
+#include <expected>
 #include <nlohmann/json_fwd.hpp>
 #include <string>
 #include <string_view>
 
 #include "api/http/limits.hpp"
 #include "api/http/request.hpp"
-#include "base/expected.hpp"
 #include "protocol/topic_configs.hpp"
 
 namespace bellwether::http {
 
 // A body is short and has few values, so it cannot hold up the node (CA18). A field that is repeated or not in the list
 // `fields` is refused, because the call would otherwise succeed without doing what was meant.
-tl::expected<nlohmann::json, Refusal> parse_object(std::string_view body, std::string_view fields,
-                                                   std::string_view example,
-                                                   std::size_t bytes_max = limits::json_body_bytes_max);
+std::expected<nlohmann::json, Refusal> parse_object(std::string_view body, std::string_view fields,
+                                                    std::string_view example,
+                                                    std::size_t bytes_max = limits::json_body_bytes_max);
 bool is_number_up_to(const nlohmann::json& value, std::uint64_t max);
-tl::unexpected<Refusal> not_understood(std::string message, std::string_view hint);
+std::unexpected<Refusal> not_understood(std::string message, std::string_view hint);
 // Positions count from 0: /v1/topics/orders has orders at position 2.
 std::string_view name_in_path(const Request& request, std::size_t position);
 
 // The path is that of a route with a {topic}.
-tl::expected<std::string, Refusal> log_in_path(const Request& request);
+std::expected<std::string, Refusal> log_in_path(const Request& request);
 
 struct PolicyDuration {
   // The field of this name has words such as "7d". With the suffix _ms it has a number.
@@ -53,6 +53,6 @@ struct TopicChange : ChangeTopicRequest {
   std::string edits_by_name = {};
 };
 // Fills in the topic's name, the partition count, the retention time and the config edits. An empty body requests no change.
-tl::expected<TopicChange, Refusal> read_topic_settings(std::string_view body, std::string_view topic);
+std::expected<TopicChange, Refusal> read_topic_settings(std::string_view body, std::string_view topic);
 
 }  // namespace bellwether::http

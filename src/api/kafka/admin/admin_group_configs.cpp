@@ -12,7 +12,7 @@
 namespace bellwether::kafka {
 namespace {
 
-using LatestGroups = tl::expected<state::ConsumerGroups, ErrorAnswer>;
+using LatestGroups = std::expected<state::ConsumerGroups, ErrorAnswer>;
 
 ApiError group_error_of(const ErrorAnswer& error) {
   ApiError translated = api_error_of(error);
@@ -47,10 +47,10 @@ Plan with_group_configs(std::string_view group_id, access::Right right,
 }
 
 // Returns the configs after the request's edits.
-tl::expected<std::string, ApiError> edit_group_configs(std::string configs,
-                                                       std::span<const AlterableConfig> edits) {
+std::expected<std::string, ApiError> edit_group_configs(std::string configs,
+                                                        std::span<const AlterableConfig> edits) {
   const auto refuse = [](Code code, std::string why) {
-    return tl::unexpected(ApiError{code, std::move(why)});
+    return std::unexpected(ApiError{code, std::move(why)});
   };
   std::set<std::string_view> named;
   for (const auto& [name, operation, operand] : edits) {
@@ -64,7 +64,7 @@ tl::expected<std::string, ApiError> edit_group_configs(std::string configs,
       return refuse(Code::invalid_request, "a config has no value, or an unknown operation");
     const auto value =
         definition == nullptr ? std::string() : value_after({name, operation, operand}, *definition, configs);
-    if (!value) return tl::unexpected(value.error());
+    if (!value) return std::unexpected(value.error());
     const auto line = group_config_edit(name, *value);
     if (!line) return refuse(Code::invalid_config, line.error());
     configs = edit_configs(configs, *line);

@@ -127,15 +127,15 @@ ApiError api_error_of(const ErrorAnswer& error) {
 
 ApiError invalid_topic_name() { return {Code::invalid_topic_exception, std::string(log_name_rule)}; }
 
-tl::expected<const state::Topic*, ApiError> topic_to_change(const RequestContext& context,
-                                                            std::string_view name,
-                                                            ChangeTopicRequest::Action action) {
+std::expected<const state::Topic*, ApiError> topic_to_change(const RequestContext& context,
+                                                             std::string_view name,
+                                                             ChangeTopicRequest::Action action) {
   if (const auto refusal = service::refuse_change(context.grant(), {action, std::string(name)}))
-    return tl::unexpected(api_error_of(*refusal));
-  if (!is_log_name(name)) return tl::unexpected(invalid_topic_name());
+    return std::unexpected(api_error_of(*refusal));
+  if (!is_log_name(name)) return std::unexpected(invalid_topic_name());
   const service::TopicService& topics = *context.service().logs();
   if (const state::Topic* topic = topics.logs().find(name)) return topic;
-  return tl::unexpected(api_error_of(topics.no_such_topic(name, context.grant())));
+  return std::unexpected(api_error_of(topics.no_such_topic(name, context.grant())));
 }
 
 ApiError default_topic_is_fixed() {

@@ -77,7 +77,7 @@ ApiError invalid_topic_name();
 // Returns the error for an attempt to change the topic `messages`.
 ApiError default_topic_is_fixed();
 // Looks up a topic to be changed. A client without the permission does not learn which topics exist.
-tl::expected<const state::Topic*, ApiError> topic_to_change(
+std::expected<const state::Topic*, ApiError> topic_to_change(
     const RequestContext& context, std::string_view name,
     ChangeTopicRequest::Action action = ChangeTopicRequest::Action::set);
 

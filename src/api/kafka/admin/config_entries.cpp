@@ -34,21 +34,21 @@ void limit_by_flag(ConfigEntry& config, std::uint64_t flag) {
 
 }  // namespace
 
-tl::expected<std::string, ApiError> value_after(const AlterableConfig& config,
-                                                const ConfigDefinition& definition,
-                                                std::string_view configs) {
+std::expected<std::string, ApiError> value_after(const AlterableConfig& config,
+                                                 const ConfigDefinition& definition,
+                                                 std::string_view configs) {
   if (config.value->size() > bellwether::limits::topic_configs_bytes_max)
-    return tl::unexpected(configs_too_long());
+    return std::unexpected(configs_too_long());
   const std::string name(config.name);
   std::string value(trim_blanks(*config.value));
   if (config.config_operation != AlterableConfig::set) {
     if (definition.type != ConfigType::list)
-      return tl::unexpected(invalid_config(name + " is not a list: set it instead"));
+      return std::unexpected(invalid_config(name + " is not a list: set it instead"));
     value = edit_list(find_config(configs, name).value_or(*definition.default_value), value,
                       config.config_operation == AlterableConfig::append);
   }
   if (const auto rule = definition.refuse(value))
-    return tl::unexpected(invalid_config(name + " has to be " + *rule));
+    return std::unexpected(invalid_config(name + " has to be " + *rule));
   return value;
 }
 

@@ -30,8 +30,9 @@ struct AlterableConfig {
 };
 
 // Returns the checked value after an operation that has one.
-tl::expected<std::string, ApiError> value_after(const AlterableConfig& config,
-                                                const ConfigDefinition& definition, std::string_view configs);
+std::expected<std::string, ApiError> value_after(const AlterableConfig& config,
+                                                 const ConfigDefinition& definition,
+                                                 std::string_view configs);
 
 // The configs of one topic while a request changes them. The functions return the reason for a refusal.
 struct ConfigChange {

@@ -190,20 +190,20 @@ void Coordinator::leave(const state::ConsumerGroups& group_store, const LeaveGro
   refresh(loaded);
 }
 
-tl::expected<command::GroupFence, Code> Coordinator::admit_commit(const state::ConsumerGroups& group_store,
-                                                                  std::string_view group_id,
-                                                                  std::int32_t generation_id,
-                                                                  const MemberIdentity& member) {
+std::expected<command::GroupFence, Code> Coordinator::admit_commit(const state::ConsumerGroups& group_store,
+                                                                   std::string_view group_id,
+                                                                   std::int32_t generation_id,
+                                                                   const MemberIdentity& member) {
   const auto loaded = find(group_store, group_id);
   if (loaded == groups_.end() || !loaded->second.group->has_members()) {
-    if (generation_id >= 0) return tl::unexpected(Code::unknown_member_id);
+    if (generation_id >= 0) return std::unexpected(Code::unknown_member_id);
     return command::GroupFence{.epoch = epoch_};
   }
   auto* group = as<ClassicGroup>(loaded);
-  if (group == nullptr) return tl::unexpected(Code::unknown_member_id);
+  if (group == nullptr) return std::unexpected(Code::unknown_member_id);
   const Code code = group->admit_commit(generation_id, member);
   refresh_if_heard_again(loaded);
-  if (code != Code::none) return tl::unexpected(code);
+  if (code != Code::none) return std::unexpected(code);
   return command::GroupFence{group->stored_generation(), epoch_};
 }
 

@@ -9,6 +9,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <expected>
 #include <functional>
 #include <map>
 #include <optional>
@@ -19,7 +20,6 @@
 
 #include "api/kafka/groups/classic_group.hpp"
 #include "api/kafka/groups/consumer_protocol_group.hpp"
-#include "base/expected.hpp"
 #include "protocol/command.hpp"
 #include "state/consumer_groups.hpp"
 
@@ -67,9 +67,9 @@ class Coordinator {
   void leave(const state::ConsumerGroups& group_store, const LeaveGroupRequest& request,
              std::function<void(LeaveGroupResponse)> respond);
   // Returns the conditions under which the sender may commit offsets. Admin tools send a negative generation.
-  tl::expected<command::GroupFence, Code> admit_commit(const state::ConsumerGroups& group_store,
-                                                       std::string_view group_id, std::int32_t generation_id,
-                                                       const MemberIdentity& member);
+  std::expected<command::GroupFence, Code> admit_commit(const state::ConsumerGroups& group_store,
+                                                        std::string_view group_id, std::int32_t generation_id,
+                                                        const MemberIdentity& member);
   // Returns null unless the group has members of the consumer protocol. Their commits go to ConsumerProtocolGroup::admit().
   ConsumerProtocolGroup* find_consumer_group(const state::ConsumerGroups& group_store,
                                              std::string_view group_id);

@@ -420,7 +420,7 @@ void CoordinatorRuntime::assign(const Coordinator::AssignorJob& job) {
 void CoordinatorRuntime::store(const Coordinator::Write& write) {
   auto done = [weak = weak_from_this(), writer = std::weak_ptr(coordinator_), group_id = write.group_id,
                what = write.starts.empty() ? "rebalance"
-                                           : "progress"](const tl::expected<Outcome, ErrorAnswer>& outcome) {
+                                           : "progress"](const std::expected<Outcome, ErrorAnswer>& outcome) {
     const auto self = weak.lock();
     if (!self || !self->coordinator_ || self->coordinator_ != writer.lock()) return;
     const bool is_stored = outcome && outcome->failures.empty();

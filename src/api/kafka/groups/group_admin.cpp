@@ -266,7 +266,7 @@ struct DeleteGroupsJob {
   std::size_t finished = 0;
 };
 
-Code code_of_deletion(const tl::expected<Outcome, ErrorAnswer>& outcome) {
+Code code_of_deletion(const std::expected<Outcome, ErrorAnswer>& outcome) {
   if (!outcome) return group_code_of(outcome.error());
   if (outcome->failures.empty()) return Code::none;
   return outcome->failures.front().why == FailedOperation::Why::group_absent ? Code::group_id_not_found

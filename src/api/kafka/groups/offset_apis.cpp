@@ -50,7 +50,7 @@ TopicErrors check_partitions(const RequestContext& context, const std::vector<To
   return codes;
 }
 
-using OnRemoved = std::function<void(const tl::expected<Outcome, ErrorAnswer>&)>;
+using OnRemoved = std::function<void(const std::expected<Outcome, ErrorAnswer>&)>;
 
 // The store deletes a group without metadata along with its last offset, but Kafka keeps a group until
 // DeleteGroups. So such a group first gets empty metadata. If that fails, the removal reports the error.
@@ -98,7 +98,7 @@ void refuse_commit(const ContextPtr& context, const std::shared_ptr<const TxnOff
 
 // The store checks the fence again when the decided entry runs, so a synced commit can still fail. If another coordinator or
 // generation has taken over, the client looks for the coordinator again. Only a deletion (offset -1) can find the group absent.
-Code code_of_commit(const tl::expected<Outcome, ErrorAnswer>& outcome) {
+Code code_of_commit(const std::expected<Outcome, ErrorAnswer>& outcome) {
   using Why = FailedOperation::Why;
   if (!outcome) return group_code_of(outcome.error());
   if (outcome->failures.empty()) return Code::none;
@@ -256,7 +256,7 @@ void store_commit(const ContextPtr& context, const TxnOffsetCommitRequest& reque
   context->service().logs()->stage(std::move(staging), builder.commit, context->grant(), std::move(respond));
 }
 
-using Admitted = tl::expected<command::GroupFence, Code>;
+using Admitted = std::expected<command::GroupFence, Code>;
 
 Admitted admit(const OffsetCommitRequest& request, Coordinator& coordinator,
                const state::ConsumerGroups& groups) {
@@ -269,7 +269,7 @@ Admitted admit(const TxnOffsetCommitRequest& request, Coordinator& coordinator,
   if (request.generation_id < 0 && request.member.member_id.empty() && !request.member.group_instance_id)
     return command::GroupFence{.epoch = coordinator.epoch()};
   auto fence = coordinator.admit_commit(groups, request.group_id, request.generation_id, request.member);
-  if (!fence && fence.error() == Code::rebalance_in_progress) return tl::unexpected(Code::not_coordinator);
+  if (!fence && fence.error() == Code::rebalance_in_progress) return std::unexpected(Code::not_coordinator);
   return fence;
 }
 

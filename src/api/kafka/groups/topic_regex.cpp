@@ -6,18 +6,18 @@
 
 namespace bellwether::kafka {
 
-tl::expected<RegexMatchPtr, std::string> match_topics(const std::string& regex, const TopicTable& table,
-                                                      const std::function<bool(std::string_view)>& may_read,
-                                                      std::size_t permissions_hash) {
+std::expected<RegexMatchPtr, std::string> match_topics(const std::string& regex, const TopicTable& table,
+                                                       const std::function<bool(std::string_view)>& may_read,
+                                                       std::size_t permissions_hash) {
   if (regex.size() > limits::regex_bytes_max)
-    return tl::unexpected<std::string>("a regular expression may have 4 KiB");
+    return std::unexpected<std::string>("a regular expression may have 4 KiB");
   RE2::Options options(RE2::Quiet);
   options.set_max_mem(limits::compiled_regex_bytes_max);
   options.set_never_capture(true);
   const RE2 compiled(regex, options);
   if (!compiled.ok())
-    return tl::unexpected("the regular expression is not valid in RE2's syntax: " +
-                          printable(compiled.error()));
+    return std::unexpected("the regular expression is not valid in RE2's syntax: " +
+                           printable(compiled.error()));
   RegexMatch match{regex, table.version(), table.newest_partition(), {}, permissions_hash};
   for (const TopicTable::Topic& topic : table.topics()) {
     if (may_read(topic.name) && RE2::FullMatch(topic.name, compiled))

@@ -2,10 +2,10 @@
 // Threads: any. Compiling takes milliseconds, so a worker does it.
 #pragma once
 
+#include <expected>
 #include <functional>
 
 #include "api/kafka/groups/topic_table.hpp"
-#include "base/expected.hpp"
 
 namespace bellwether::kafka {
 
@@ -22,8 +22,8 @@ struct RegexMatch {
 using RegexMatchPtr = std::shared_ptr<const RegexMatch>;
 
 // The error says what is wrong with the expression.
-tl::expected<RegexMatchPtr, std::string> match_topics(const std::string& regex, const TopicTable& table,
-                                                      const std::function<bool(std::string_view)>& may_read,
-                                                      std::size_t permissions_hash = 0);
+std::expected<RegexMatchPtr, std::string> match_topics(const std::string& regex, const TopicTable& table,
+                                                       const std::function<bool(std::string_view)>& may_read,
+                                                       std::size_t permissions_hash = 0);
 
 }  // namespace bellwether::kafka

@@ -42,12 +42,12 @@ class IdleWait : public std::enable_shared_from_this<IdleWait> {
 
   void decide(const HttpCallers& callers, bool has_locks) {
     if (!service_.logs()->leadership().is_here())
-      return done_(tl::unexpected(refusal(ErrorCode::retry, "the leader has just changed", "try again")));
+      return done_(std::unexpected(refusal(ErrorCode::retry, "the leader has just changed", "try again")));
     const auto now = FetchClock::now();
     const auto quiet_at = callers.quiet_at(group_id_, now);
     if (quiet_at <= now && !has_locks) return done_(JobsAnswer());
     if (std::max(quiet_at, now) > deadline_) {
-      return done_(tl::unexpected(
+      return done_(std::unexpected(
           refusal(ErrorCode::id_in_use, "the group " + printable(group_id_) + " has HTTP workers",
                   has_locks ? "stop them first; if they were killed, wait for their locks to expire"
                             : "stop them first")));

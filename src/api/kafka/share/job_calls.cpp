@@ -165,7 +165,7 @@ class JobCall final : public ShareCall {
     has_tried_defaults_ = true;
     service_.store()->run(
         command::ConfigureGroup{group_id_, edits}, service::own_work,
-        kept([this](const tl::expected<Outcome, ErrorAnswer>& outcome) {
+        kept([this](const std::expected<Outcome, ErrorAnswer>& outcome) {
           start_again_if(outcome ? outcome->failures.empty() : outcome.error().code == ErrorCode::version);
         }));
   }
@@ -347,7 +347,7 @@ class JobCall final : public ShareCall {
         kept([this](const service::Reply<Done>& reply) { reply ? start() : refuse(reply.error()); }));
   }
 
-  void refuse(ErrorAnswer error) { finish(tl::unexpected(std::move(error))); }
+  void refuse(ErrorAnswer error) { finish(std::unexpected(std::move(error))); }
 
   void finish(const service::Reply<JobsAnswer>& reply) {
     stop_waiting();
@@ -378,7 +378,7 @@ class NodeJobQueues final : public service::JobQueues {
       : service_(service), shared_(std::move(shared)) {}
 
   void serve(JobsRequest request, std::function<bool()> is_gone, service::OnReply<JobsAnswer> done) override {
-    if (service_.logs() == nullptr) return done(tl::unexpected(service::not_joined_yet()));
+    if (service_.logs() == nullptr) return done(std::unexpected(service::not_joined_yet()));
     if (request.action == JobsRequest::Action::await_idle)
       return await_idle_group(shared_, service_, std::string(request.group.text()), std::move(done));
     if (request.action == JobsRequest::Action::claim) return done(claim(request));
@@ -391,14 +391,14 @@ class NodeJobQueues final : public service::JobQueues {
  private:
   service::Reply<JobsAnswer> claim(const JobsRequest& request) {
     if (!service_.logs()->leadership().is_here())
-      return tl::unexpected(refusal(ErrorCode::retry, "the leader has just changed", "try again"));
+      return std::unexpected(refusal(ErrorCode::retry, "the leader has just changed", "try again"));
     const auto outcome =
         claims_.claim({std::string(request.group.text()), request.topic}, request.holder,
                       std::chrono::milliseconds(request.delay_ms.value_or(0)), FetchClock::now());
     if (outcome == RedriveClaims::Outcome::granted) return JobsAnswer();
     if (outcome == RedriveClaims::Outcome::too_many)
-      return tl::unexpected(refusal(ErrorCode::busy, "too many redrives are running", "try again soon"));
-    return tl::unexpected(
+      return std::unexpected(refusal(ErrorCode::busy, "too many redrives are running", "try again soon"));
+    return std::unexpected(
         refusal(ErrorCode::id_in_use, "another redrive of this group is running", "wait for its end"));
   }
 

@@ -106,7 +106,7 @@ void ShareCall::ask_for_claim() {
   });
 }
 
-void ShareCall::on_claim(tl::expected<Claim, Code> claim) {
+void ShareCall::on_claim(std::expected<Claim, Code> claim) {
   step_.begin();
   waiter_ = 0;
   if (!claim) return fail(claim.error());

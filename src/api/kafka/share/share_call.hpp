@@ -102,7 +102,7 @@ class ShareCall : public DelayedFetch, public std::enable_shared_from_this<Share
   void on_stored(bool has_written, Code code);
   void wake_at(FetchClock::time_point time);
   void ask_for_claim();
-  void on_claim(tl::expected<Claim, Code> claim);
+  void on_claim(std::expected<Claim, Code> claim);
   void on_read(service::Reply<service::ReadResult> reply);
   void wait_for_bytes();
   void hash_wanted_keys(std::vector<WantedKeys> wanted);

@@ -47,16 +47,16 @@ class SharePartitionFinder {
   SharePartitionFinder(const RequestContext& context, const ShareQueue* queue)
       : context_(context), queue_(queue) {}
 
-  tl::expected<PartitionId, Code> operator()(const NamedPartition& name) {
+  std::expected<PartitionId, Code> operator()(const NamedPartition& name) {
     if (std::exchange(topic_id_, name.topic_id) != name.topic_id) {
       topic_ = find_topic(context_.service().logs()->logs(), name.topic_id);
       may_read_ = topic_ != nullptr && admits_topic(context_, topic_->name);
     }
-    if (topic_ == nullptr) return tl::unexpected(Code::unknown_topic_id);
-    if (!may_read_) return tl::unexpected(Code::topic_authorization_failed);
+    if (topic_ == nullptr) return std::unexpected(Code::unknown_topic_id);
+    if (!may_read_) return std::unexpected(Code::topic_authorization_failed);
     const auto id = find_partition(topic_, name.index);
     if (!id || queue_ == nullptr || !queue_->has_start(*id))
-      return tl::unexpected(Code::unknown_topic_or_partition);
+      return std::unexpected(Code::unknown_topic_or_partition);
     return *id;
   }
 

@@ -321,7 +321,7 @@ void ShareQueue::fail_pending(Code code) {
   remember_credit();
   writes_.fail_waiting(code);
   for (auto& [number, waiter] : waiters_)
-    environment_.defer(std::move(waiter.on_claim), tl::unexpected(code));
+    environment_.defer(std::move(waiter.on_claim), std::unexpected(code));
   // Freeing 10,000 partitions with their watches takes longer than a step may (CA1).
   const auto unloaded = std::make_shared<std::map<PartitionId, Loaded>>(std::exchange(loaded_, {}));
   for (std::size_t count = 0; count < unloaded->size(); count += examined_per_step) {

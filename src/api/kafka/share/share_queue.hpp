@@ -11,6 +11,7 @@
 // Threads: none, no lock.
 #pragma once
 
+#include <expected>
 #include <functional>
 #include <map>
 #include <memory>
@@ -23,7 +24,6 @@
 #include "api/kafka/share/letter_queue.hpp"
 #include "api/kafka/share/share_host.hpp"
 #include "api/kafka/share/write_queue.hpp"
-#include "base/expected.hpp"
 #include "service/group_members.hpp"
 
 namespace bellwether::kafka {
@@ -43,7 +43,7 @@ class ShareQueue {
     std::uint32_t records_max = 0;
     bool may_wait = true;
     // The claim must be passed to deliver() or give_back(). It is empty only if the fetch may not wait.
-    std::function<void(tl::expected<Claim, Code>)> on_claim;
+    std::function<void(std::expected<Claim, Code>)> on_claim;
     LockOwner owner = LockOwner::none;
     // The fetch has examined the ready partitions up to this turn.
     std::uint64_t seen_turn = 0;

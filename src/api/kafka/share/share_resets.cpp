@@ -80,7 +80,7 @@ ResetError reset_error_of(FailedOperation::Why why) {
   return {Code::not_coordinator, "the leader has changed"};
 }
 
-ResetError reset_error_of(const tl::expected<Outcome, ErrorAnswer>& outcome) {
+ResetError reset_error_of(const std::expected<Outcome, ErrorAnswer>& outcome) {
   if (outcome)
     return outcome->failures.empty() ? ResetError() : reset_error_of(outcome->failures.front().why);
   const ErrorAnswer& error = outcome.error();

@@ -28,17 +28,17 @@ ShareSessions::~ShareSessions() {
   while (!sessions_.empty()) close(sessions_.begin()->first);
 }
 
-tl::expected<const ShareSession*, Code> ShareSessions::enter(const ShareRequest& request,
-                                                             const void* connection) {
+std::expected<const ShareSession*, Code> ShareSessions::enter(const ShareRequest& request,
+                                                              const void* connection) {
   const std::int32_t epoch = request.share_session_epoch;
   const bool opens = epoch == ShareRequest::opening_epoch;
   auto found = sessions_.find(request.member_id);
   const bool exists = found != sessions_.end();
-  if (!opens && !exists) return tl::unexpected(Code::share_session_not_found);
+  if (!opens && !exists) return std::unexpected(Code::share_session_not_found);
   if (exists && found->second.client_name != request.client_name)
-    return tl::unexpected(Code::group_authorization_failed);
+    return std::unexpected(Code::group_authorization_failed);
   if (epoch == ShareRequest::closing_epoch) return &found->second;
-  if (!opens && epoch != found->second.next_epoch) return tl::unexpected(Code::invalid_share_session_epoch);
+  if (!opens && epoch != found->second.next_epoch) return std::unexpected(Code::invalid_share_session_epoch);
 
   const auto before = exists ? found->second.partitions : std::span<const NamedPartition>();
   std::vector<NamedPartition> partitions = partitions_after(request, opens ? before.first(0) : before);
@@ -47,7 +47,7 @@ tl::expected<const ShareSession*, Code> ShareSessions::enter(const ShareRequest&
   if (partitions.size() > limits::request_elements_max ||
       all_partitions > limits::share_session_partitions_max ||
       (!exists && environment_.share_sessions >= limits::share_sessions_max))
-    return tl::unexpected(Code::share_session_limit_reached);
+    return std::unexpected(Code::share_session_limit_reached);
   if (!exists) {
     found = sessions_.try_emplace(std::string(request.member_id)).first;
     last_owner_ = last_owner_ % UINT32_MAX + 1;

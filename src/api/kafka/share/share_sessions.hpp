@@ -3,13 +3,13 @@
 // Threads: none, no lock.
 #pragma once
 
+#include <expected>
 #include <map>
 #include <string>
 #include <vector>
 
 #include "api/kafka/groups/coordinated_group.hpp"
 #include "api/kafka/share/share_partition.hpp"
-#include "base/expected.hpp"
 #include "base/lifetime.hpp"
 
 namespace bellwether::kafka {
@@ -37,7 +37,7 @@ class ShareSessions {
   ShareSessions& operator=(const ShareSessions&) = delete;
 
   // Opens or advances the request's session. After an error nothing has changed.
-  tl::expected<const ShareSession*, Code> enter(const ShareRequest& request, const void* connection);
+  std::expected<const ShareSession*, Code> enter(const ShareRequest& request, const void* connection);
   // A fetch of the member that is waiting now will get no records.
   void abandon_fetches(std::string_view member_id);
   // The session must exist. The caller releases the locks of the returned owner.

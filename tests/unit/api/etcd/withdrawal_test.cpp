@@ -20,7 +20,7 @@ class DelayedStore : public service::FakeStore {
       const Loss lost = std::exchange(loss, Loss::none);
       ErrorAnswer unknown;
       unknown.code = ErrorCode::unknown;
-      tl::expected<Outcome, ErrorAnswer> outcome = tl::unexpected(unknown);
+      std::expected<Outcome, ErrorAnswer> outcome = std::unexpected(unknown);
       if (lost != Loss::request) {
         FakeStore::run(command::read(std::as_bytes(std::span(bytes)), 1).value().front(), [&](auto known) {
           if (lost == Loss::none) outcome = std::move(known);

@@ -24,7 +24,7 @@ class FakeLogins : public access::Logins {
     return std::make_shared<const access::Grant>(
         access::Grant::of_login("sso:ada", rights, wall_clock_ms() + lifetime_ms, {1}).value());
   }
-  static tl::unexpected<Error> wrong_audience() {
+  static std::unexpected<Error> wrong_audience() {
     return failure(std::errc::permission_denied, "the JWT's aud is wrong");
   }
   static std::shared_ptr<access::Keyring> keyring_with(const std::shared_ptr<FakeLogins>& logins) {

@@ -384,7 +384,7 @@ class Life final : public ShareHost {
     });
   }
 
-  void on_claim(const FetchPtr& call, const tl::expected<ShareQueue::Claim, Code>& claim) {
+  void on_claim(const FetchPtr& call, const std::expected<ShareQueue::Claim, Code>& claim) {
     call->worker->is_waiting = claim.has_value();
     if (!claim) return;
     if (claim->front().partition != partitions[0] && call->has_ranks) {

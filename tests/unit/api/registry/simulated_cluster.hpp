@@ -66,7 +66,7 @@ class SimulatedCluster {
     void read(Freshness freshness, OnStore done) override {
       if (freshness != Freshness::latest) return done(copy_);
       cluster_.events_.emplace_back([this, done] {
-        if (cluster_.fails()) return done(tl::unexpected(refusal(ErrorCode::no_leader, "nobody leads")));
+        if (cluster_.fails()) return done(std::unexpected(refusal(ErrorCode::no_leader, "nobody leads")));
         copy_ = cluster_.store();
         cluster_.events_.emplace_back([done, seen = copy_] { done(seen); });
       });
@@ -76,7 +76,7 @@ class SimulatedCluster {
       EXPECT_FALSE(std::exchange(is_writing_, true)) << "two writes in flight";
       std::string bytes;
       command::write(bytes, command);
-      const auto respond = [this, done](const tl::expected<Outcome, ErrorAnswer>& outcome) {
+      const auto respond = [this, done](const std::expected<Outcome, ErrorAnswer>& outcome) {
         cluster_.events_.emplace_back([this, done, outcome] {
           is_writing_ = false;
           done(outcome);
@@ -88,7 +88,7 @@ class SimulatedCluster {
       }
       // The write is applied before the client hears of the doubt, or after that, or never.
       ++cluster_.lost_responses;
-      respond(tl::unexpected(refusal(ErrorCode::unknown, "the leader is gone")));
+      respond(std::unexpected(refusal(ErrorCode::unknown, "the leader is gone")));
       if (cluster_.below(3) > 0) cluster_.events_.emplace_back([this, bytes] { cluster_.apply(bytes); });
     }
 

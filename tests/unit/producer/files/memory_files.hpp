@@ -184,7 +184,7 @@ class MemoryFiles : public FileSystem {
     }
     void start_sync() const override {}
     Result<void> sync() const override {
-      return files_.begin_sync().map([this] { file_->durable_text = file_->text; });
+      return files_.begin_sync().transform([this] { file_->durable_text = file_->text; });
     }
 
    private:
