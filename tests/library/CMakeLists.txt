@@ -4,8 +4,5 @@ add_executable(library_cases append_cases.cpp follow_cases.cpp key_cases.cpp lea
 target_link_libraries(library_cases PRIVATE library)
 bellwether_test_code(library_cases)
 
-add_executable(library_load load.cpp)
-target_link_libraries(library_load PRIVATE library)
-
 add_executable(library_application application.cpp)
 target_link_libraries(library_application PRIVATE library)

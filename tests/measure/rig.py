@@ -4,9 +4,7 @@ Importing this module puts tools/ and the folders of tests/cluster/ on the path,
 the harness."""
 import argparse
 import concurrent.futures
-import json
 import pathlib
-import shutil
 import statistics
 import subprocess
 import sys
@@ -24,12 +22,9 @@ folders.add_to_path()
 
 # With these flags a busy disk or processor changes no leader.
 PATIENT = ("--quiet", "--heartbeat", "1000")
-# Debian puts the server into a folder that only root has in its PATH.
-NATS_SERVER = shutil.which("nats-server") or shutil.which("/usr/sbin/nats-server")
 # Kafka's own start script sets these options.
 KAFKA_JVM = ["java", "-Xms1G", "-Xmx1G", "-XX:+UseG1GC", "-XX:MaxGCPauseMillis=20",
              "-XX:InitiatingHeapOccupancyPercent=35", "-XX:MaxInlineLevel=15"]
-Servers = tuple[list[str], list[int]]  # addresses and processes
 
 
 class Parser(argparse.ArgumentParser):
@@ -58,10 +53,6 @@ def process_figure(pid: int, file: str, key: str) -> int:
 
 def resident_kib(node: Node) -> int:
     return process_figure(node.process.pid, "status", "VmRSS")
-
-
-def peak_mib(pid: int) -> int:
-    return process_figure(pid, "status", "VmHWM") // 1024
 
 
 def process_cpu_s(pid: int) -> float:
@@ -137,24 +128,3 @@ def start_etcd(directory: pathlib.Path, number: int, client: str, peers: list[st
                                 "--listen-peer-urls", peers_url, "--initial-advertise-peer-urls", peers_url,
                                 "--initial-cluster", everybody, "--logger", "zap", "--log-level", "error"],
                                stdout=log, stderr=log)
-
-
-def start_nats(directory: pathlib.Path, number: int, client: str, routes: list[str]) -> "subprocess.Popen[bytes]":
-    """Starts the server of NATS whose address is routes[number], with JetStream. It serves clients at `client`."""
-    name = f"nats{number}"
-    host, port = client.split(":")
-    others = ",".join(f"nats://{address}" for address in routes if address != routes[number])
-    with open(directory / f"{name}.log", "ab") as log:
-        return processes.start([NATS_SERVER, "--name", name, "--addr", host, "--port", port, "--jetstream",
-                                "--store_dir", directory / name, "--cluster_name", "measured",
-                                "--cluster", f"nats://{routes[number]}", "--routes", others], stdout=log, stderr=log)
-
-
-def peer_load(programs: pathlib.Path, servers: Servers, seconds: float, flags: dict[str, object]) -> dict[str, float]:
-    """Runs bellwether-peer-load, and returns the rate, the server's CPU time for a message, and the latencies."""
-    addresses, pids = servers
-    flags = {"addresses": ",".join(addresses), "servers": ",".join(map(str, pids)), "duration": f"{seconds}s", **flags}
-    line = [str(programs / "bellwether-peer-load"), *(f"-{name}={value}" for name, value in flags.items())]
-    found = json.loads(subprocess.run(line, check=True, stdout=subprocess.PIPE).stdout)
-    return {"rate": found["acknowledged"] / seconds, "cpu_us": 1e6 * found["server_cpu_s"] / found["acknowledged"],
-            "p50_us": found["p50_us"], "p99_us": found["p99_us"]}

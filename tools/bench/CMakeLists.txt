@@ -13,13 +13,11 @@ install(TARGETS bellwether-bench RUNTIME)
 find_program(GO go)
 find_path(GO_ETCD go.etcd.io/etcd/clientv3 PATHS /usr/share/gocode/src NO_DEFAULT_PATH)
 if(GO AND GO_ETCD)
-  # With golang-github-nats-io-go-nats-dev the program loads NATS, too, for tests/measure/kafka_cost.py.
-  find_path(GO_NATS github.com/nats-io/nats.go PATHS /usr/share/gocode/src NO_DEFAULT_PATH)
   file(GLOB peer_load_sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/peers/load/*.go)
   set(peer_load ${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/bellwether-peer-load)
   add_custom_command(OUTPUT ${peer_load} DEPENDS ${peer_load_sources}
     WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/peers/load
     COMMAND ${CMAKE_COMMAND} -E env GO111MODULE=off GOFLAGS= GOPATH=/usr/share/gocode
-      ${GO} build -tags=$<$<BOOL:${GO_NATS}>:nats> -o ${peer_load} .)
+      ${GO} build -o ${peer_load} .)
   add_custom_target(bellwether-peer-load DEPENDS ${peer_load})
 endif()

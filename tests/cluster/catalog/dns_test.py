@@ -190,7 +190,7 @@ class DnsPrograms(ClusterTest):
         nameservers = "\n".join(f"nameserver {node.name} {node.address}" for node in nodes)
         (folder / "haproxy.cfg").write_text(HAPROXY.format(nameservers=nameservers))
         (folder / "nginx.conf").write_text(NGINX)
-        self.resolver = Resolver("dnsmasq", self.cluster, self.host)
+        self.resolver = Resolver(self.cluster, self.host)
         commands = (["nginx", "-p", folder, "-e", "stderr", "-c", "nginx.conf"], ["haproxy", "-f", "haproxy.cfg"])
         children = [self.resolver.start()]
         children += [processes.start([*self.host.entrance, *command], cwd=folder, stderr=subprocess.DEVNULL)

@@ -1,5 +1,4 @@
-"""Members that are far apart, and links that come back after they have lost all packets (consensus.md E18 to E20).
-link_table.py measures how long these things take."""
+"""Members that are far apart, and links that come back after they have lost all packets (consensus.md E18 to E20)."""
 import concurrent.futures
 import itertools
 import re

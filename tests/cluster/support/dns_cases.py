@@ -1,5 +1,4 @@
-"""A catalog, and what dig sees of it for each rule of docs/internals/dns.md. tests/measure/dns_cost.py asks Consul
-the same queries."""
+"""A catalog, and what dig sees of it for each rule of docs/internals/dns.md."""
 import contextlib
 import http.client
 import json

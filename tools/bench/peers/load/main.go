@@ -1,4 +1,4 @@
-// bellwether-peer-load puts the load of bellwether-bench on etcd, ZooKeeper or NATS, or on Bellwether's own store, and
+// bellwether-peer-load puts the load of bellwether-bench on etcd or ZooKeeper, or on Bellwether's own store, and
 // prints what came of it as one line of JSON. bellwether-bench --vs starts it; it counts as bellwether-bench itself does: the
 // rate by what was acknowledged within the measured time, the latencies of what began within it.
 package main
@@ -33,7 +33,6 @@ type connection interface {
 	run(load load, figures *figures) error
 }
 
-// nats.go adds its peer where NATS's client is installed.
 var peers = map[string]peer{"etcd": etcd{}, "zookeeper": zookeeper{}, "bellwether": bellwether{}}
 
 func main() {
