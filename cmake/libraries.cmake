@@ -3,8 +3,8 @@ if(BELLWETHER_STATIC)
   set(CMAKE_FIND_LIBRARY_SUFFIXES .a)
   add_link_options(-static-libstdc++ -static-libgcc)
 else()
-  # Debian's libstdc++ is older than the compiler's, so the installation brings a copy (packaging/CMakeLists.txt). Linking it
-  # statically would give Debian's libraries a second one, and std::call_once would crash inside libprotobuf.
+  # Debian's libstdc++ and libgcc_s are older than the compiler's, so the installation brings copies (packaging/CMakeLists.txt). Linking
+  # libstdc++ statically would give Debian's libraries a second one, and std::call_once would crash inside libprotobuf.
   # CMAKE_INSTALL_RPATH would add an empty entry to the programs in the build folder, which stands for the working directory.
   include(${PROJECT_SOURCE_DIR}/packaging/runpath.cmake)
   add_link_options("$<$<STREQUAL:$<TARGET_PROPERTY:TYPE>,EXECUTABLE>:LINKER:-rpath,${linked_runpath}>")

@@ -31,13 +31,17 @@ install(DIRECTORY ${PROJECT_SOURCE_DIR}/docs DESTINATION share/doc/bellwether)  
 install(FILES ${PROJECT_SOURCE_DIR}/LICENSE DESTINATION share/doc/bellwether RENAME copyright)
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/deploy/ DESTINATION share/doc/bellwether/examples)
 
-# The programs look for the compiler's libstdc++ in this folder (runpath.cmake).
-execute_process(COMMAND ${CMAKE_CXX_COMPILER} -print-file-name=libstdc++.so OUTPUT_VARIABLE runtime OUTPUT_STRIP_TRAILING_WHITESPACE)
-if(NOT BELLWETHER_STATIC AND IS_ABSOLUTE "${runtime}")
+# The programs look for the compiler's runtime in libexec/bellwether (runpath.cmake). libgcc_s is part of it, because std::format calls
+# __extendbfsf2, which Debian 12's libgcc_s lacks.
+execute_process(COMMAND ${CMAKE_CXX_COMPILER} -print-file-name=libstdc++.so OUTPUT_VARIABLE libstdcxx OUTPUT_STRIP_TRAILING_WHITESPACE)
+execute_process(COMMAND ${CMAKE_CXX_COMPILER} -print-file-name=libgcc_s.so.1 OUTPUT_VARIABLE libgcc OUTPUT_STRIP_TRAILING_WHITESPACE)
+if(NOT BELLWETHER_STATIC AND IS_ABSOLUTE "${libstdcxx}")
   file(MAKE_DIRECTORY ${described})
-  execute_process(COMMAND ${CMAKE_STRIP} -o ${described}/libstdc++.so.6 ${runtime} COMMAND_ERROR_IS_FATAL ANY)
-  install(FILES ${described}/libstdc++.so.6 DESTINATION libexec/bellwether)
-  install(FILES /usr/share/doc/libstdc++6/copyright DESTINATION share/doc/bellwether RENAME copyright.libstdc++ OPTIONAL)
+  execute_process(COMMAND ${CMAKE_STRIP} -o ${described}/libstdc++.so.6 ${libstdcxx} COMMAND_ERROR_IS_FATAL ANY)
+  execute_process(COMMAND ${CMAKE_STRIP} -o ${described}/libgcc_s.so.1 ${libgcc} COMMAND_ERROR_IS_FATAL ANY)
+  install(FILES ${described}/libstdc++.so.6 ${described}/libgcc_s.so.1 DESTINATION libexec/bellwether)
+  # Both libraries come from GCC, and this file covers all of it.
+  install(FILES /usr/share/doc/libstdc++6/copyright DESTINATION share/doc/bellwether RENAME copyright.gcc OPTIONAL)
   install(SCRIPT runpath.cmake CODE "set_installed_runpath()")
 endif()
 

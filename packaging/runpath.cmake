@@ -1,4 +1,4 @@
-# Where the programs look for their copy of libstdc++. The build and the installation both include this file.
+# Where the programs look for their copies of libstdc++ and libgcc_s. The build and the installation both include this file.
 #
 # The relative entry lets an installation be moved. The dynamic linker ignores it in a program that has a file capability, so an
 # absolute entry follows. The prefix is known only at installation, where an entry can be replaced but cannot grow. Trailing

@@ -1,4 +1,4 @@
-# Lets a shared library run with Debian's libstdc++, which is older than the compiler's.
+# Lets a shared library run with Debian's libstdc++ and libgcc_s, which are older than the compiler's.
 #
 # The library cannot bring a copy as the programs do, because its program has already loaded the system's. Nor can it contain a whole
 # one, because the two would disagree about exceptions in flight, locales and error categories. So it is linked against Debian's

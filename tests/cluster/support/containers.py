@@ -94,6 +94,11 @@ def libraries_of(programs: pathlib.Path) -> set[str]:
     return set(re.findall(r"\t(?!lib[cm]\.)\S+ => (/\S+)", output_of("ldd", *(programs / name for name in NEEDED))))
 
 
+def is_compilers_runtime(library: str) -> bool:
+    """Returns True for the libraries that an installation brings in libexec/bellwether."""
+    return pathlib.Path(library).name.startswith(("libstdc++.", "libgcc_s."))
+
+
 class BuiltImage(NamedTuple):
     root: pathlib.Path
     config: dict
@@ -107,11 +112,11 @@ class Builder:
         base = self.buildah("from", "scratch")
         root = self.buildah("mount", base)
         output_of("tar", "--extract", "--file", cached_base(), "--directory", root)
-        # The programs look in their own folder first, so the compiler's libstdc++ wins over Debian's older one there.
+        # The programs look in their own folder first, so the compiler's runtime wins over Debian's older one there.
         own = pathlib.Path(root, "usr/libexec/bellwether")
         own.mkdir(parents=True)
         for library in libraries:
-            shutil.copy(library, own if "libstdc++" in library else f"{root}/usr/lib")
+            shutil.copy(library, own if is_compilers_runtime(library) else f"{root}/usr/lib")
         # Debian's official image has these settings, too.
         pathlib.Path(root, "etc/dpkg/dpkg.cfg.d/no-sync").write_text("force-unsafe-io\n")
         self.buildah("config", "--cmd", "bash", "--env",

@@ -43,9 +43,9 @@ def why_not() -> str | None:
 def cached_system() -> pathlib.Path:
     """Returns the folder with the results of make-disk. The first call needs the host's network."""
     script = pathlib.Path(__file__).with_name("make-disk")
-    # The compiler's own libraries belong to no package. Ours brings its libstdc++, and each Debian has a libgcc.
+    # The compiler's own libraries belong to no package of Debian. Our package brings them.
     libraries = ["*" + path.removeprefix("/usr") for path in containers.libraries_of(programs())
-                 if not pathlib.Path(path).name.startswith(("libstdc++.", "libgcc_s."))]
+                 if not containers.is_compilers_runtime(path)]
     packages = sorted({line.partition(":")[0] for line in output_of("dpkg", "--search", *libraries).splitlines()})
     system = CACHE / f"machine-{hashlib.sha256(repr((script.read_text(), packages)).encode()).hexdigest()[:12]}"
     base = containers.cached_base()
