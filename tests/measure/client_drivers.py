@@ -33,7 +33,7 @@ from downloads import download_or_skip
 DRIVERS = pathlib.Path(__file__).resolve().with_name("transaction_drivers")
 PIP = ("python3", "-m", "pip", "install", "--quiet", "--target")
 NPM = ("npm", "install", "--ignore-scripts", "--prefix")
-PYTHON_MEMBERS = {"librdkafka": ("confluent-kafka==2.16.2", "member.py"),
+PYTHON_MEMBERS = {"librdkafka": ("confluent-kafka==2.17.0", "member.py"),
                   "aiokafka": ("aiokafka==0.15.0", "aiokafka_member.py")}
 
 

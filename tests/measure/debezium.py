@@ -17,7 +17,7 @@ EXTRACT = "org.apache.kafka.connect.transforms.ExtractField$Value"
 
 
 class Debezium(Connect):
-    artifacts = [*CONNECT, "io.debezium:debezium-connector-postgres:3.7.1.Final"]
+    artifacts = [*CONNECT, "io.debezium:debezium-connector-postgres:3.8.0.Final"]
 
     def prepare(self) -> str:
         server = postgres.programs_of_postgres()

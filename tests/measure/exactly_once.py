@@ -7,6 +7,7 @@ import random
 import time
 
 import rig
+from apache_kafka import VERSION, VERSION_3
 from debezium import Debezium
 from harness.cluster import Cluster
 from transaction_programs import (ABORTER, Connect, Copier, Flink, FranzGo, Librdkafka, MirrorMaker, Program, Spring,
@@ -14,11 +15,11 @@ from transaction_programs import (ABORTER, Connect, Copier, Flink, FranzGo, Libr
 
 PROGRAMS: dict[str, tuple[type[Program], str]] = {
     "connect": (Connect, ""), "debezium": (Debezium, ""), "mirror-maker": (MirrorMaker, ""), "spring": (Spring, ""),
-    "streams-4": (Streams, "4.4.0"), "streams-3": (Streams, "3.9.1"),
+    "streams-4": (Streams, VERSION), "streams-3": (Streams, VERSION_3),
     "flink-new": (Flink, "INCREMENTING"), "flink-pooled": (Flink, "POOLING"),
     "librdkafka": (Librdkafka, ""), "franz-go-2": (FranzGo, "2"), "franz-go-1": (FranzGo, "1"),
-    "java-4": (Copier, "4.4.0"), "java-3": (Copier, "3.9.1"), "sarama": (Copier, ""),
-    "kafka-python": (Copier, "kafka-python==2.3.0"), "platformatic": (Copier, "@platformatic/kafka@2.15.0")}
+    "java-4": (Copier, VERSION), "java-3": (Copier, VERSION_3), "sarama": (Copier, ""),
+    "kafka-python": (Copier, "kafka-python==3.0.13"), "platformatic": (Copier, "@platformatic/kafka@2.20.0")}
 
 
 def kill_leader(cluster: Cluster, stage: Stage) -> None:

@@ -84,7 +84,7 @@ def pauses_after(fault: str, role: str, programs: pathlib.Path, readers: list[li
 
 def main() -> None:
     parser = rig.parser_of(__doc__)
-    parser.add_argument("--clients", nargs="+", default=["librdkafka-2.16.2", "java-4.4.0"], help="NAME-VERSION")
+    parser.add_argument("--clients", nargs="+", default=["librdkafka-2.17.0", "java-4.4.0"], help="NAME-VERSION")
     parser.add_argument("--faults", nargs="+", choices=FAULTS, default=FAULTS)
     parser.add_argument("--jobs", type=int, default=2, help="the clusters that run at once")
     options = parser.parse_args()

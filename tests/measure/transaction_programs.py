@@ -19,9 +19,10 @@ from confluent_kafka.admin import AdminClient, NewTopic
 from harness import processes
 from harness.waiting import until
 
-FLINK = ["org.apache.flink:flink-connector-kafka:5.0.0-2.2",
-         *(f"org.apache.flink:flink-{name}:2.2.1" for name in ("clients", "streaming-java", "connector-base"))]
-SPRING = ["org.springframework.kafka:spring-kafka:4.2.0"]
+# Flink has the newest version for which its Kafka connector is released.
+FLINK = ["org.apache.flink:flink-connector-kafka:5.1.0-2.3", "org.apache.flink:flink-connector-base:2.3.0",
+         *(f"org.apache.flink:flink-{name}:2.3.1" for name in ("clients", "streaming-java"))]
+SPRING = ["org.springframework.kafka:spring-kafka:4.2.1"]
 PARTITIONS, KEYS, TIMEOUT_S = 3, 10, 400
 # This program aborts often, so others take its output as their input.
 ABORTER = "franz-go-2"

@@ -229,7 +229,7 @@ class BucketRole(RoleTest):
 class RoleMocks(RoleTest):
     def setUp(self) -> None:
         # Nothing can be downloaded from within the namespace.
-        self.botocore = installed("botocore==1.45.11", *PIP)
+        self.botocore = installed("botocore==1.45.16", *PIP)
         super().setUp()
 
     def test_botocore_accepts_them(self) -> None:

@@ -9,7 +9,7 @@ from case import ClusterTest, with_apache_kafka
 from small_kafka import API_VERSIONS, EMPTY, METADATA, PRODUCE, Call, Connection, Field, batch, request
 
 # Kafka 4 has dropped the oldest versions, and with them some fields.
-RELEASES = (apache_kafka.VERSION, "3.9.1")
+RELEASES = (apache_kafka.VERSION, apache_kafka.VERSION_3)
 NAME = "orders"
 # With these values the responses have elements in their arrays. Every other string is NAME.
 VALUES = {"Acks": -1, "Records": batch([b"a"]), "SessionTimeoutMs": 10_000, "RebalanceTimeoutMs": 100,

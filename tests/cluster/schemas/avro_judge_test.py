@@ -13,7 +13,7 @@ from case import ClusterTest, with_apache_kafka
 from harness import processes
 from harness.waiting import DEADLINE_S
 
-AVRO = ("org.apache.avro:avro:1.12.2", "org.slf4j:slf4j-nop:2.0.17")
+AVRO = ("org.apache.avro:avro:1.12.2", "org.slf4j:slf4j-nop:2.0.20")
 JUDGE = pathlib.Path(__file__).with_name("AvroJudge.java")
 PAIRS = 1000
 

@@ -13,12 +13,15 @@ from harness.waiting import DEADLINE_S, until
 from small_kafka import METADATA, Connection
 
 VERSION = "4.4.0"
+# The last release of Kafka 3 is for the tests of older protocol versions, which Kafka 4 no longer uses.
+VERSION_3 = "3.9.2"
 CACHE = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache") / "bellwether"
-COPY_JARS = "org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies"
+COPY_JARS = "org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy-dependencies"
+# Kafka's jars bring the API of SLF4J 1.7, which cannot load a logger of version 2.
 LOGGER = "org.slf4j:slf4j-simple:1.7.36"
 BROKER = (f"org.apache.kafka:kafka_2.13:{VERSION}", LOGGER)
 TOOLS = (f"org.apache.kafka:kafka-tools:{VERSION}", LOGGER)
-CONNECT = [f"org.apache.kafka:connect-{name}:4.3.1" for name in ("runtime", "file", "mirror")]
+CONNECT = [f"org.apache.kafka:connect-{name}:{VERSION}" for name in ("runtime", "file", "mirror")]
 POM = """<project>
   <modelVersion>4.0.0</modelVersion><groupId>tests</groupId><artifactId>kafka</artifactId><version>1</version>
   <dependencies>{}</dependencies>

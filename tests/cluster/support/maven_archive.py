@@ -5,7 +5,7 @@ import tempfile
 
 from apache_kafka import CACHE
 
-COPY_ARTIFACT = "org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy"
+COPY_ARTIFACT = "org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy"
 
 
 def cached_archive(artifact: str, file_name: str) -> pathlib.Path:

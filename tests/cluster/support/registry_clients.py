@@ -9,7 +9,7 @@ from harness.cluster import Node
 APPLICATION = pathlib.Path(__file__).resolve().with_name("serializers") / "main.py"
 # The extras bring the HTTP client. The other three packages do the encoding, so they decide what the tests see.
 SERIALIZERS = (PYTHON_MEMBERS["librdkafka"][0].replace("==", "[avro,json,protobuf]=="),
-               "fastavro==1.13.1", "jsonschema==4.26.0", "protobuf==7.36.2")
+               "fastavro==1.17.0", "jsonschema==4.26.0", "protobuf==7.37.1")
 
 
 def serializers_path() -> pathlib.Path:

@@ -5,7 +5,7 @@ go 1.27
 require (
 	github.com/IBM/sarama v1.63.0
 	github.com/twmb/franz-go v1.22.6
-	github.com/twmb/franz-go/pkg/sr v1.9.0
+	github.com/twmb/franz-go/pkg/sr v1.10.1
 )
 
 require (
