@@ -18,7 +18,6 @@ asio::awaitable<void> announce_when_ready(service::Service& service, std::string
   asio::steady_timer timer(co_await asio::this_coro::executor);
   service::TopicService& topics = *service.logs();
   while (!topics.is_prepared() || service.sync_state() != service::SyncState::in_sync) {
-    if (topics.leadership().is_here()) topics.prepare([](const auto&) {});
     timer.expires_after(std::chrono::milliseconds(5));
     co_await timer.async_wait(transport::as_result);
   }

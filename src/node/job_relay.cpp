@@ -10,7 +10,6 @@
 #include "node/report/refusals.hpp"
 #include "node/report/story.hpp"
 #include "service/job_queues.hpp"
-#include "state/tables.hpp"
 
 namespace bellwether::node {
 namespace {
@@ -35,12 +34,6 @@ Packet member_stops() { return refusal(ErrorCode::leaving, "this member is stopp
 bool has_jobs(const Packet& response) {
   const auto* answer = std::get_if<JobsAnswer>(&response);
   return answer != nullptr && !answer->jobs.empty();
-}
-
-// An older leader would serve only the first topic, and the jobs of the others would wait unnoticed.
-bool is_too_new_for(NodeId leader, const JobsRequest& request, const replication::Replica& replica) {
-  return !request.later_topics.empty() &&
-         replica.level_of(leader).value_or(state::kept_jobs_level) < state::kept_jobs_level;
 }
 
 Packet leader_unreached(const Error& error) {
@@ -114,10 +107,6 @@ asio::awaitable<void> JobRelay::carry(CallPtr call) {
       response = refusal(ErrorCode::no_leader, why_nobody_leads(engine_.replica(), self_), "try again soon");
     } else if (leader == self_) {
       response = co_await ask_here(call);
-    } else if (is_too_new_for(leader, call->request, engine_.replica())) {
-      response =
-          refusal(ErrorCode::version, "the leader runs an older release, whose takes have only one topic",
-                  "upgrade all members first");
     } else {
       response = co_await ask_at(leader, call);
     }

@@ -98,13 +98,6 @@ void MemberTopics::confirm(OnDone done) {
 }
 
 void MemberTopics::change(ChangeTopicRequest request, OnDone done) {
-  // An older leader does not know that this config needs a level, and would store it.
-  const auto level = engine_.replica().level_of(engine_.replica().leader_ballot().id);
-  if (level && *level < replication::timers_level && enables_timers(request.config_edits))
-    return done(std::unexpected(refusal(ErrorCode::version,
-                                        "timers need level " + std::to_string(replication::timers_level) +
-                                            ", and the leader runs an older release",
-                                        "upgrade all members")));
   const state::Topic* topic = logs().find(request.id);
   if (request.action != ChangeTopicRequest::Action::trim || topic == nullptr ||
       !request.empty_ranges.empty() || !transactions().was_ever_used() || !leadership().is_here())

@@ -72,13 +72,6 @@ class MemberTopics : public service::TopicService {
   state::BatchNumbers batch_numbers() const override {
     return engine_.replica().decided_state().batch_numbers();
   }
-  bool allows_share_groups() const override {
-    return engine_.replica().decided_state().level() >= state::share_groups_level;
-  }
-  bool allows_jobs() const override { return engine_.replica().decided_state().level() >= state::jobs_level; }
-  bool allows_consumer_protocol() const override {
-    return engine_.replica().decided_state().level() >= state::consumer_protocol_level;
-  }
   Index decided() const override { return engine_.replica().decided(); }
 
  private:

@@ -64,7 +64,6 @@ replication::Options core_options(const Options& options, const storage::Identit
   core.retain_bytes = options.retention.bytes;
   core.has_archive = store.archive() != nullptr;
   core.store_bytes_max = options.store_bytes;
-  core.history.raises_level = true;
   core.history.bytes_max = options.store_bytes / 4;
   core.history.room_bytes = std::min(options.store_bytes, history_room_bytes_max);
   for (const auto& [id, address] : identity.contacts) {

@@ -238,6 +238,7 @@ void fields(Io& io, Is<StatusAnswer> auto& answer) {
   io.optional("bucket", answer.bucket);
   io.optional("logins", answer.logins);
   io.optional("level", answer.level);
+  io.optional("unused", answer.is_unused);
 }
 
 void fields(auto& io, Is<MembersAnswer> auto& answer) { io.field("members", answer.members); }

@@ -47,7 +47,6 @@ void fields(auto& io, Is<Hello> auto& hello) {
   io.optional("outside", hello.outside_address);
   io.optional("rack", hello.rack);
   io.optional("release", hello.release);
-  io.optional("accepts_bypass", hello.accepts_bypass);
   io.optional("bypass", hello.is_bypass);
   io.optional("flags", hello.shared_flags);
   io.optional("levels", hello.levels);

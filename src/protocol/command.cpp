@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "protocol/byte_fields.hpp"
-#include "protocol/group_configs.hpp"
 #include "protocol/login_revocation.hpp"
 
 namespace bellwether {
@@ -210,11 +209,9 @@ consteval std::uint8_t kind_of() {
   }
 }
 
-constexpr std::uint8_t first_kind_for_consumer_groups = kind_of<CommitOffsets>();
 constexpr std::uint8_t compact_kind = kind_of<Compact>();
-constexpr std::uint8_t revoke_kind = kind_of<Revoke>();
 // The kinds are stored, so the order of the variant must not change.
-static_assert(compact_kind == 5 && revoke_kind == 6 && first_kind_for_consumer_groups == 7 &&
+static_assert(compact_kind == 5 && kind_of<Revoke>() == 6 && kind_of<CommitOffsets>() == 7 &&
               kind_of<ConfigureGroup>() == 12 && kind_of<SkipRevisions>() == 13);
 
 constexpr std::uint8_t command_version = 1;
@@ -280,76 +277,6 @@ std::optional<std::vector<Command>> read(std::span<const std::byte> bytes, std::
   }
   if (!bytes.empty()) return std::nullopt;
   return commands;
-}
-
-bool has_one_for_readers(std::span<const std::byte> bytes) {
-  for (FieldReader in(bytes); in.left() > 0;) {
-    const std::uint8_t kind = take_encoded_command(in).kind;
-    if (kind >= first_kind_for_consumer_groups && kind <= kind_of<ConfigureGroup>()) return true;
-  }
-  return false;
-}
-
-bool has_one_that_skips(std::span<const std::byte> bytes) {
-  for (FieldReader in(bytes); in.left() > 0;) {
-    if (take_encoded_command(in).kind == kind_of<SkipRevisions>()) return true;
-  }
-  return false;
-}
-
-bool has_one_for_share_groups(std::span<const std::byte> bytes) {
-  for (FieldReader in(bytes); in.left() > 0;) {
-    const auto [kind, encoded] = take_encoded_command(in);
-    if (kind == kind_of<ConfigureGroup>()) return true;
-    if (kind != kind_of<CommitOffsets>() && kind != kind_of<DeleteOffsets>() &&
-        kind != kind_of<StoreAssignment>())
-      continue;
-    // These three commands begin with their group and their fence.
-    FieldReader body(encoded);
-    body.take_view();
-    ByteReader io(body);
-    GroupFence fence;
-    fields(io, fence);
-    if (fence.is_share) return true;
-  }
-  return false;
-}
-
-namespace {
-
-bool has_group_edits(std::span<const std::byte> bytes, bool (*matches)(std::string_view edits)) {
-  for (FieldReader in(bytes); in.left() > 0;) {
-    const auto [kind, encoded] = take_encoded_command(in);
-    if (kind != kind_of<ConfigureGroup>()) continue;
-    FieldReader body(encoded);
-    ByteReader io(body);
-    ConfigureGroup change;
-    fields(io, change);
-    if (matches(change.edits)) return true;
-  }
-  return false;
-}
-
-}  // namespace
-
-bool has_one_for_jobs(std::span<const std::byte> bytes) { return has_group_edits(bytes, sets_job_configs); }
-
-bool has_one_for_window_mode(std::span<const std::byte> bytes) {
-  return has_group_edits(bytes, sets_window_mode);
-}
-
-bool has_one_for_kept_jobs(std::span<const std::byte> bytes) {
-  return has_group_edits(bytes, sets_kept_jobs_configs);
-}
-
-bool has_one_for_logins(std::span<const std::byte> bytes) {
-  for (FieldReader in(bytes); in.left() > 0;) {
-    const EncodedCommand encoded = take_encoded_command(in);
-    if (encoded.kind != revoke_kind) continue;
-    FieldReader body(encoded.body);
-    if (is_of_login({.name = body.take_view(), .secrets = {}})) return true;
-  }
-  return false;
 }
 
 std::optional<Compact::Cause> compaction_in(std::span<const std::byte> bytes) {

@@ -210,14 +210,14 @@ struct Revoke {
   std::string_view name;
   std::vector<std::string_view> secrets;  // their marks
   bool drops_others = false;              // no other secret is in use, so its names need not be remembered
-  // The command lifts the revocation of a login instead. This needs state::login_revocations_level (LI10).
+  // The command lifts the revocation of a login instead (LI10).
   bool undoes = false;
 
   friend bool operator==(const Revoke&, const Revoke&) = default;
 };
 
 // ---- consumer groups (docs/internals/logs.md, LG9 to LG11)
-// These commands need state::logs_level. A command beyond one of the following limits is no command, and the leader would refuse
+// A command beyond one of the following limits is no command, and the leader would refuse
 // all others that travel with it, so a front end has to check them.
 
 constexpr std::size_t group_name_bytes_max = 255;
@@ -233,7 +233,7 @@ struct GroupFence {
   std::optional<std::uint32_t> generation = {};
   // The command fails if a coordinator with a greater epoch has changed the group (`deposed`).
   std::optional<std::uint32_t> epoch = {};
-  // The command is for a share group, and needs state::share_groups_level. A command fails if its group exists and is
+  // The command is for a share group. A command fails if its group exists and is
   // of the other kind (`other_kind`). Without a generation it is a reset, which raises a share group's generation (QU1).
   bool is_share = false;
 
@@ -293,8 +293,7 @@ struct ForgetPartitions {
 
 constexpr std::size_t group_configs_bytes_max = std::size_t{8} * 1024;
 
-// Changes the configs of a name, whether or not a group has that name (QU2). The command needs
-// state::share_groups_level, and may fail with `groups_full`.
+// Changes the configs of a name, whether or not a group has that name (QU2). The command may fail with `groups_full`.
 struct ConfigureGroup {
   std::string_view group;
   // Each line comes from group_config_edit().
@@ -304,7 +303,7 @@ struct ConfigureGroup {
 };
 
 // Raises the store's revision to this one, unless it is higher. An import does that for the watchers and the fencing tokens of
-// the source (KV18). The command needs state::revision_skips_level.
+// the source (KV18).
 struct SkipRevisions {
   Revision to = 0;
 
@@ -323,14 +322,6 @@ std::optional<std::vector<Command>> read(std::span<const std::byte> bytes, std::
 // Whether the store may be larger after the command.
 bool may_grow(const Command& command);
 
-// Returns true if one of the commands in these bytes changes consumer groups. It looks only at their headers.
-bool has_one_for_readers(std::span<const std::byte> bytes);
-// Returns true if one of these valid commands is for a share group, or changes the configs of a group.
-bool has_one_for_share_groups(std::span<const std::byte> bytes);
-// Returns true if one of these valid commands sets a group config that Kafka lacks.
-bool has_one_for_jobs(std::span<const std::byte> bytes);
-// Returns true if one of these valid commands skips revisions.
-bool has_one_that_skips(std::span<const std::byte> bytes);
 // Returns the greatest cause among the compactions in these valid commands, or nullopt if there is no compaction.
 std::optional<Compact::Cause> compaction_in(std::span<const std::byte> bytes);
 

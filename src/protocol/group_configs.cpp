@@ -150,31 +150,6 @@ std::expected<std::string, std::string> group_config_edit(std::string_view name,
   return config_edit(name, trimmed);
 }
 
-bool sets_job_configs(std::string_view edits) {
-  return std::ranges::any_of(
-      std::array{retry_backoff_config, retry_backoff_max_config, worker_limit_config, delivery_delay_config},
-      [edits](std::string_view name) {
-        return edits.find(std::string(name) + '=') != std::string_view::npos;
-      });
-}
-
-bool sets_window_mode(std::string_view edits) {
-  return edits.find(std::string(window_mode_config) + '=') != std::string_view::npos;
-}
-
-bool sets_kept_jobs_configs(std::string_view edits) {
-  return edits.contains(std::string(failed_records_config) + '=') ||
-         config_ignored_before_kept_jobs(edits).has_value();
-}
-
-std::optional<std::string_view> config_ignored_before_kept_jobs(std::string_view edits) {
-  for (const std::string_view name :
-       {dead_letter_source_config, order_config, delivery_rate_config, delivery_paused_config}) {
-    if (edits.contains(std::string(name) + '=')) return name;
-  }
-  return std::nullopt;
-}
-
 std::string edits_for_http_group(std::string_view configs) {
   std::string edits;
   for (const auto& [name, value] : {std::pair{failed_records_config, "retry"},

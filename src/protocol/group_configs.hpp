@@ -19,22 +19,21 @@ namespace bellwether {
 
 constexpr std::string_view dead_letter_topic_config = "errors.deadletterqueue.topic.name";
 constexpr std::string_view dead_letter_copy_config = "errors.deadletterqueue.copy.record.enable";
-// Kafka lacks this config, and it needs state::kept_jobs_level.
+// Kafka lacks this config.
 constexpr std::string_view dead_letter_source_config = "errors.deadletterqueue.copy.topic";
 // This is a config of the dead-letter topic.
 constexpr std::string_view dead_letter_allowance_config = "errors.deadletterqueue.group.enable";
 constexpr std::string_view offset_reset_config = "share.auto.offset.reset";
-// Kafka lacks the next four configs, and they need state::jobs_level.
+// Kafka lacks all of the following configs.
 constexpr std::string_view retry_backoff_config = "share.retry.backoff.ms";
 constexpr std::string_view retry_backoff_max_config = "share.retry.backoff.max.ms";
 constexpr std::string_view worker_limit_config = "share.worker.max.record.locks";
 constexpr std::string_view delivery_delay_config = "share.delivery.delay.ms";
-// Kafka lacks this config, too, and it needs state::sparse_windows_level.
 constexpr std::string_view window_mode_config = "share.window.mode";
-// Kafka lacks the last two configs, and they need state::kept_jobs_level. The second one is a config of a topic.
 constexpr std::string_view failed_records_config = "share.failed.records";
+// This is a config of a topic.
 constexpr std::string_view keep_unfinished_config = "share.keep.unfinished";
-// Kafka lacks these three configs as well, and they need state::kept_jobs_level (docs/internals/job-order.md).
+// docs/internals/job-order.md describes these three configs.
 constexpr std::string_view order_config = "share.order";
 constexpr std::string_view delivery_rate_config = "share.delivery.rate";
 constexpr std::string_view delivery_paused_config = "share.delivery.paused";
@@ -53,19 +52,8 @@ const ConfigDefinition* find_group_definition(std::string_view name);
 // Returns the line of an edit that sets the config, or resets it if there is no value. The error is a text for the user.
 std::expected<std::string, std::string> group_config_edit(std::string_view name,
                                                           std::optional<std::string_view> value);
-// Returns true if the edits set one of the configs that Kafka lacks.
-bool sets_job_configs(std::string_view edits);
-bool sets_window_mode(std::string_view edits);
-bool sets_kept_jobs_configs(std::string_view edits);
-// Returns the name of a config that the edits set, and that a leader of 0.3.0 would store and then ignore.
-std::optional<std::string_view> config_ignored_before_kept_jobs(std::string_view edits);
 // Returns the edits for a group that a `take` creates: those of its defaults that these configs lack (QU23).
 std::string edits_for_http_group(std::string_view configs);
-namespace command {
-// Returns true if one of these valid commands sets share.window.mode.
-bool has_one_for_window_mode(std::span<const std::byte> bytes);
-bool has_one_for_kept_jobs(std::span<const std::byte> bytes);
-}  // namespace command
 
 // Returns the topics in a value of `dead_letter_source_config`, which has commas between them.
 std::vector<std::string> copied_topics_in(std::string_view value);

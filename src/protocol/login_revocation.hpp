@@ -18,7 +18,4 @@ inline bool is_of_login(const Revoke& revocation) {
   return revocation.name.find(':') != std::string_view::npos;
 }
 
-// Returns true if one of these valid commands revokes a login, or lifts such a revocation.
-bool has_one_for_logins(std::span<const std::byte> bytes);
-
 }  // namespace bellwether::command

@@ -54,9 +54,7 @@ struct Hello {  // the first packet each way on a link between members
   std::string rack = {};
   // This is what --version prints.
   std::string release = {};
-  // The sender accepts a second connection for heartbeats. A member of 0.3.0 dials none without this flag.
-  bool accepts_bypass = false;
-  // This is that second connection (consensus.md M6).
+  // This is the second connection, for heartbeats (consensus.md M6).
   bool is_bypass = false;
   // Each text is NAME=VALUE, for a flag that has to be the same on all members.
   std::vector<std::string> shared_flags = {};
@@ -410,6 +408,8 @@ struct StatusAnswer {
   std::string logins = {};
   // This is the level that the cluster has committed, or 0 from a release that does not say.
   std::uint32_t level = 0;
+  // No client has ever written to the cluster.
+  bool is_unused = false;
   // This list is never encoded. It replaces `refused` for clients with the permission operate (service::status_for).
   std::vector<std::string> refused_in_detail = {};
 };

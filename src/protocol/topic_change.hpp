@@ -22,7 +22,7 @@ struct TopicDefaults {
 
 struct ChangeTopicRequest {
   enum class Action : std::uint8_t {
-    // Changes no topic. The cluster reaches the level for topics and consumer groups.
+    // Changes no topic. A leader of 0.4.0 raises the log to the level for topics and consumer groups.
     prepare,
     // Creates the topic unless it exists, as its first message would. `--no-new-logs` refuses that with `no_log`.
     ensure,
@@ -50,7 +50,7 @@ struct ChangeTopicRequest {
   bool is_forwarded = false;
   // Only the leader fills in TrimLog::empty_ranges, so packets do not carry them.
   std::vector<OffsetRange> empty_ranges = {};
-  // `prepare` raises the replicated log to this level, if that is higher. Packets do not carry it either.
+  // The leader first raises the log to this level of a feature above the floor (KV11). Packets do not carry it either.
   std::uint32_t level = 0;
 };
 using ChangeLogRequest = ChangeTopicRequest;

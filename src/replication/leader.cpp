@@ -32,6 +32,8 @@ Leader::Leader(Core& core, const Candidate::Promises& promises)
       hand_over_(core, replicator_, start_) {
   core_.become(Role::leader, start_);
   append_entry(Noop{});
+  // Whatever this leader appends from here on may use the floor's features (KV17).
+  if (core_.options.raises_to_floor) raise_level(state::floor_level);
 }
 
 // ---- from members and the disk
@@ -173,8 +175,6 @@ void Leader::append(RequestId request, const Group& group, Bytes messages, const
     // An append that is retried while the cluster is being secured would otherwise be stored twice.
     const bool may_be_older = core_.options.serves_strangers && terms.former_key != no_key;
     if (may_be_older && answer_known_key(request, terms.former_key, group.checksum)) return;
-    if (group.checksum != 0 && !core_.log.tail_state().has_key_digests())
-      return append_with_first_digest(request, group, std::move(messages), terms);
     if (batch_.bytes_with(group.bytes + sizeof(group.checksum)) > core_.options.batch_bytes_max) seal();
   }
   if (group.producer != no_producer) {
@@ -217,12 +217,9 @@ void Leader::append(RequestId request, const Group& group, Bytes messages, const
 // ---- the store
 
 void Leader::run(RequestId request, const CommandGroup& group, const Bytes& commands) {
-  if (!require_level(request, state::level_for_commands(commands, core_.log.tail_state().level()))) return;
-  if (!prepare_compaction(request, commands)) return;
-  // Fair eviction needs its level before the table of consumer groups is full (LG17).
-  constexpr state::ReaderLimits most;
-  if (!core_.store().readers().has_room_for(most.readers_max / 2, most.places_max / 2, most.bytes_max / 2))
-    prefer_level(state::fair_eviction_level);
+  const auto cause = command::compaction_in(commands.span());
+  if (cause && *cause != command::Compact::Cause::client)
+    return core_.refuse(request, ErrorCode::refused, "only the leader gives a compaction a cause");
   if (answer_repeated(request, group, commands.text())) return;
   if (core_.log.commands().decided_bytes() + postponed_.bytes() >= core_.options.waiting_commands_bytes_max)
     return core_.refuse(request, ErrorCode::busy);
@@ -346,37 +343,15 @@ void Leader::append_due_ends() {
   if (!due.empty()) seal();
 }
 
-// Raises the level ahead of the first compaction (KV16). Returns false after refusing a command that only the leader
-// may make.
-bool Leader::prepare_compaction(RequestId request, const Bytes& commands) {
-  const auto cause = command::compaction_in(commands.span());
-  if (cause && *cause != command::Compact::Cause::client)
-    return core_.refuse(request, ErrorCode::refused, "only the leader gives a compaction a cause"), false;
-  if (core_.log.tail_state().has_deletion_map() || !core_.options.history.raises_level) return true;
-  const state::HistoryLimits& limits = core_.options.history;
-  const state::History& history = core_.store().history();
-  const bool is_near =
-      cause || history.events() > limits.events_max / 2 || history.bytes() > limits.bytes_max / 2;
-  if (is_near) prefer_level(state::deletion_map_level);
-  return true;
-}
-
-command::Compact Leader::own_compaction(Revision upto, command::Compact::Cause cause) const {
-  return {upto, core_.log.tail_state().has_deletion_map() ? cause : command::Compact::Cause::client};
-}
-
 // A new leader's store may still lack acknowledged writes (RT26).
 void Leader::purge_history(RequestId request) {
   if (core_.log.ran() < start_) return core_.refuse(request, ErrorCode::retry);
-  if (!require_level(request, state::retention_level)) return;
-  append_own(own_compaction(core_.store().revision(), command::Compact::Cause::purge));
+  append_own(command::Compact{core_.store().revision(), command::Compact::Cause::purge});
   give_verdict(request, {AdminDone{}, core_.log.last()}, core_.now);
 }
 
-// From logs_level on, a noop would count as a new leader.
-void Leader::append_probe() {
-  core_.log.tail_state().has_store() ? append_own(command::Transaction()) : append_entry(Noop{});
-}
+// A noop would count as a new leader.
+void Leader::append_probe() { append_own(command::Transaction()); }
 
 void Leader::append_own(const command::Command& command) {
   std::string bytes;
@@ -394,7 +369,7 @@ void Leader::append_commands() {
   if (const auto upto = compactions_.take_due(core_.store(), limits, core_.now)) {
     if (commands_.has_long_group()) append_open_commands();
     std::string compaction;
-    command::write(compaction, own_compaction(*upto, command::Compact::Cause::limit));
+    command::write(compaction, command::Compact{*upto, command::Compact::Cause::limit});
     commands_.add(compaction);
   }
   append_open_commands();
@@ -450,14 +425,6 @@ bool Leader::answer_known_key(RequestId request, const AppendKey& key, std::uint
   return true;
 }
 
-// An append must not fail during an upgrade, so it loses its digest until all members support the level.
-void Leader::append_with_first_digest(RequestId request, Group group, Bytes messages,
-                                      const AppendTerms& terms) {
-  prefer_level(state::key_digests_level);
-  if (!core_.log.tail_state().has_key_digests()) group.checksum = 0;
-  append(request, group, std::move(messages), terms);
-}
-
 // Its place is forgotten, so it is at least 1,024 groups old; but if the producer has so many in flight, it may be
 // undecided all the same.
 void Leader::answer_forgotten(RequestId request, const Group& group) {
@@ -508,11 +475,9 @@ void Leader::refuse_doubted(Ticks since_before) {
     core_.refuse(postponed_.first().request, ErrorCode::retry);
 }
 
-// An entry with an owner needs store_level (KV11).
 void Leader::register_producer(RequestId request, std::string owner) {
   if (!has_kept_space()) return core_.refuse(request, ErrorCode::disk_full);
   seal();
-  if (!owner.empty() && !require_level(request, state::store_level)) return;
   const Index index = core_.log.last() + 1;
   const ProducerId producer = core_.log.tail_state().id_at(index);
   core_.waiters.add(index, core_.promised, request, RegisterDone{.producer = producer}, core_.now);

@@ -72,8 +72,6 @@ class Leader {
   void copy(RequestId request, std::vector<PassEntry> entries);
   void fire(RequestId request, Firing firing);
   void transact(RequestId request, const txn::Request& call);
-  // Raises the log to this level if every member supports it. Returns true if the log has the level then.
-  bool raise_level(std::uint32_t level);
   void purge_history(RequestId request);
   void append_probe();
   void run(RequestId request, const CommandGroup& group, const Bytes& commands);
@@ -147,10 +145,9 @@ class Leader {
   bool may_use(const state::Producers& producers, ProducerId producer, const ClientName& client) const;
   void end_what_is_over();
   void append_due_ends();
-  // Returns false after refusing the request, if the level cannot be raised.
+  void raise_level(std::uint32_t level);
+  // Returns false after refusing the request, if a member lacks the level.
   bool require_level(RequestId request, std::uint32_t level);
-  // Raises the level for a feature that also works without it, unless the disks are full.
-  void prefer_level(std::uint32_t level);
   std::string members_of_older_releases(std::uint32_t level) const;
   void answer_repeated(RequestId request, const Group& group, Ticks since);
   bool answer_repeated(RequestId request, const CommandGroup& group,
@@ -159,7 +156,6 @@ class Leader {
                                         std::uint64_t limit);
   void await_commands(RequestId request, std::uint32_t count, const CommandQueue::Place& place);
   bool answer_known_key(RequestId request, const AppendKey& key, std::uint32_t digest);
-  void append_with_first_digest(RequestId request, Group group, Bytes messages, const AppendTerms& terms);
   void answer_placed(RequestId request, const AppendDone& done, const WaitedGroup& group, Ticks since);
   void answer_forgotten(RequestId request, const Group& group);
   void doubt(RequestId request, const Group& group, const ClientName& client);
@@ -181,8 +177,6 @@ class Leader {
   void expire_transactions();
   void note_revocations();
   Ruling next_revoked_abort();
-  bool prepare_compaction(RequestId request, const Bytes& commands);
-  command::Compact own_compaction(Revision upto, command::Compact::Cause cause) const;
 
   void try_decide();
   void tell_removed(std::size_t first_decided);

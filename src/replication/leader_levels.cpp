@@ -7,34 +7,25 @@
 
 namespace bellwether::replication {
 
-// A member that runs an older release would stop at the first entry of a kind that it does not know (KV11).
-bool Leader::raise_level(std::uint32_t level) {
-  if (core_.log.tail_state().level() >= level) return true;
-  if (!members_of_older_releases(level).empty()) return false;
-  // A cluster that begins to use topics gets retention_level at once if it can, which makes their ids unique.
-  if (level >= state::logs_level && level != state::retention_level) raise_level(state::retention_level);
+void Leader::raise_level(std::uint32_t level) {
   if (core_.log.tail_state().level() < level) append_entry(RaiseLevel{level});
-  return true;
 }
 
+// A member that runs an older release would stop at the first entry of a kind that it does not know (KV11).
 bool Leader::require_level(RequestId request, std::uint32_t level) {
-  if (raise_level(level)) return true;
-  core_.refuse(
-      request, ErrorCode::version,
-      "this request needs level " + std::to_string(level) +
-          ", and works once every member runs a release that has it: " + members_of_older_releases(level));
+  if (core_.log.tail_state().level() >= level) return true;
+  const std::string older = members_of_older_releases(level);
+  if (older.empty()) return raise_level(level), true;
+  core_.refuse(request, ErrorCode::version,
+               "this request needs level " + std::to_string(level) +
+                   ", and works once every member runs a release that has it: " + older);
   return false;
-}
-
-void Leader::prefer_level(std::uint32_t level) {
-  if (core_.log.tail_state().level() < level && has_kept_space()) raise_level(level);
 }
 
 // A member counts until its removal is decided. Until then it may stand for election, and would be sent what it lacks.
 std::string Leader::members_of_older_releases(std::uint32_t level) const {
-  // A program below the floor is refused at its hello, so not even a member that has been down since it ran one holds
-  // up these levels (KV17).
-  if (level <= core_.options.floor_level) return {};
+  // A program below the floor is refused at its hello, so a member that has been down since it ran one holds up nothing (KV17).
+  if (level <= state::floor_level) return {};
   std::map<NodeId, state::Member> members = core_.log.decided_state().members().all();
   members.insert(core_.config().all().begin(), core_.config().all().end());
   std::string older;

@@ -29,7 +29,6 @@ void Leader::append_to(RequestId request, Group group, Bytes messages, AppendTer
   group.key = key_in_topic(group.key, topic->id);
   terms.former_key = key_in_topic(terms.former_key, topic->id);
   if (*partition != messages_part) group.offset = core_.log.tail_state().logs().find(*partition)->next;
-  if (group.checksum != 0 && group.key == no_key) prefer_level(state::batch_checksums_level);
   if (group.number.is_transactional) {
     if (!admit_to_transaction(request, group, terms)) return;
   } else if (group.number.producer != 0) {
@@ -39,14 +38,11 @@ void Leader::append_to(RequestId request, Group group, Bytes messages, AppendTer
   const bool is_full = batch_.bytes_with(group.bytes + sizeof(Offset) + sizeof(group.checksum)) >
                        core_.options.batch_bytes_max;
   if (is_full || batch_.count() > entry_messages_max) seal();
-  // A disk that is short of space keeps the level from rising, and the log cannot have a checksum without it.
-  if (group.key == no_key && !core_.log.tail_state().has_batch_checksums()) group.checksum = 0;
   append(request, group, std::move(messages), terms);
 }
 
 // Returns null if the request has got its answer, or will get it.
 const state::Topic* Leader::log_for(RequestId request, const Destination& to, bool may_make) {
-  if (!require_level(request, state::logs_level)) return nullptr;
   const state::Topics& topics = core_.log.tail_state().logs();
   if (const state::Topic* topic = topics.find(to.name())) return topic;
   // A new topic would be of no use to an append that names a partition beyond the default number.
@@ -63,9 +59,7 @@ const state::Topic* Leader::log_for(RequestId request, const Destination& to, bo
 }
 
 std::variant<Answer, EntryContent> Leader::decide(const ChangeTopicRequest& change) {
-  const TopicDefaults& defaults = core_.options.new_topics;
-  if (defaults.retain_bytes > 0) raise_level(state::retention_level);
-  return decide_change(core_.log.tail_state().logs(), change, core_.options.makes_logs, defaults);
+  return decide_change(core_.log.tail_state().logs(), change, core_.options.makes_logs, core_.options.new_topics);
 }
 
 // Returns false if the batch has the next number of its producer (KA6).
@@ -125,18 +119,12 @@ bool Leader::take_room_for(const EntryContent& change) {
 }
 
 void Leader::change_log(RequestId request, const ChangeTopicRequest& change) {
-  if (!require_level(request, state::logs_level)) return;
   if (!require_level(request, change.level)) return;
   auto decision = decide(change);
   if (auto* answer = std::get_if<Answer>(&decision))
     return answer_once_confirmed(request, std::move(*answer));
-  if (auto* trim = std::get_if<TrimLog>(&std::get<EntryContent>(decision));
-      trim && !change.empty_ranges.empty()) {
-    prefer_level(state::transaction_details_level);
-    if (core_.log.tail_state().has_transaction_details()) trim->empty_ranges = change.empty_ranges;
-  }
+  if (auto* trim = std::get_if<TrimLog>(&std::get<EntryContent>(decision))) trim->empty_ranges = change.empty_ranges;
   if (!take_room_for(std::get<EntryContent>(decision))) return core_.refuse(request, ErrorCode::disk_full);
-  if (!require_level(request, level_for(change))) return;
   seal();
   core_.waiters.add(core_.log.last() + 1, core_.promised, request, AdminDone{}, core_.now);
   if (change.action != ChangeTopicRequest::Action::remove)
@@ -153,7 +141,6 @@ void Leader::change_log(RequestId request, const ChangeTopicRequest& change) {
 
 void Leader::copy(RequestId request, std::vector<PassEntry> entries) {
   if (!has_kept_space()) return core_.refuse(request, ErrorCode::disk_full);
-  if (!require_level(request, state::retention_level)) return;
   seal();
   for (auto& [batch, messages] : entries) {
     if (!core_.log.tail_state().logs().may_copy(batch)) continue;

@@ -35,10 +35,7 @@ TransactionRules Leader::transaction_rules() const {
 
 void Leader::transact(RequestId request, const txn::Request& call) {
   using Action = txn::Request::Action;
-  if (call.action == Action::init && !require_level(request, state::transactions_level)) return;
   if (call.offsets.size() > limits::client_body_bytes_max) return core_.refuse(request, ErrorCode::too_large);
-  if (core_.log.tail_state().level() >= state::transactions_level)
-    prefer_level(state::transaction_details_level);
   Ruling ruling = transaction_rules().judge(call);
   const TransactionDone done{ruling.status, ruling.producer};
   if (ruling.operations.empty()) {

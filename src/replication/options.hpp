@@ -13,7 +13,6 @@
 #include "protocol/limits.hpp"
 #include "protocol/share_rule.hpp"
 #include "protocol/topic_change.hpp"
-#include "state/floor.hpp"
 #include "state/history.hpp"
 
 namespace bellwether::replication {
@@ -60,9 +59,8 @@ struct Options {
   std::uint64_t waiting_commands_bytes_max = 64 * limits::mib;
   // The node also takes requests of clients without a name (docs/internals/security.md, SC23).
   bool serves_strangers = false;
-  // No program below this level can link to this node, so the leader raises the log up to it without asking (KV17).
-  // Tests lower it, so that the existing levels can stand for a future one.
-  std::uint32_t floor_level = state::floor_level;
+  // The simulator turns this off to play a leader of 0.4.0, whose log stays below the floor until a request needs more (KV17).
+  bool raises_to_floor = true;
   // As the leader, this node makes a log for its first message (docs/internals/logs.md, LG5).
   bool makes_logs = true;
   TopicDefaults new_topics;

@@ -142,10 +142,6 @@ void Replica::on_decoded(Result<SnapshotAssembly::Whole> snapshot) {
 
 void Replica::on_archived(Index end) { impl_->archive_wait.on_progress(end); }
 
-void Replica::enable_retention() {
-  if (!impl_->refusal()) impl_->leader->raise_level(state::retention_level);
-}
-
 void Replica::append_probe() {
   if (!impl_->refusal() && impl_->leader->has_kept_space()) impl_->leader->append_probe();
 }

@@ -85,8 +85,6 @@ class Replica {
   void on_decoded(Result<SnapshotAssembly::Whole> snapshot);
   // The cleaner has made progress, and the archive is durable up to this entry (RT8).
   void on_archived(Index end);
-  // As the leader, raises the log to state::retention_level if every member's release has it.
-  void enable_retention();
   // As the leader, appends a small entry that changes nothing, by which the AppendWindow times a commit.
   void append_probe();
   // Takes back one of Output::large_runs, which has run.

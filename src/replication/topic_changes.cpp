@@ -3,11 +3,9 @@
 #include <string>
 #include <utility>
 
-#include "protocol/group_configs.hpp"
 #include "protocol/limits.hpp"
 #include "protocol/timer_topics.hpp"
 #include "protocol/topic_configs.hpp"
-#include "state/tables.hpp"
 
 namespace bellwether::replication {
 namespace {
@@ -111,17 +109,6 @@ TopicDecision decide_change(const state::Topics& topics, const ChangeTopicReques
   if (topic->id != messages_log) return RemoveLog{topic->id};
   return refused_change(ErrorCode::bad_packet,
                         "the topic messages is always there; trim it or give it a retention instead");
-}
-
-std::uint32_t level_for(const ChangeTopicRequest& change) {
-  if (enables_timers(change.config_edits)) return timers_level;
-  if (keeps_unfinished(change.config_edits)) return state::kept_jobs_level;
-  const TopicPolicy policy = policy_of(change.config_edits);
-  const bool shortens =
-      change.action == ChangeTopicRequest::Action::trim || change.retain_ms.value_or(0) != 0;
-  if (policy.compacts || policy.retain_bytes || (shortens && change.log == messages_log_name))
-    return state::retention_level;
-  return change.config_edits.empty() ? state::logs_level : state::configs_level;
 }
 
 Refused no_such_topic(const Destination& to, const state::Topic* topic) {

@@ -11,13 +11,9 @@
 #include "protocol/entry.hpp"
 #include "protocol/topic_change.hpp"
 #include "replication/output.hpp"
-#include "state/tables.hpp"
 #include "state/topics.hpp"
 
 namespace bellwether::replication {
-
-// An older leader would store timers and never fire them.
-constexpr std::uint32_t timers_level = state::key_digests_level;
 
 // Returns the entry that does what is asked. If none is needed or possible, returns the answer, which only a confirmed leader may give.
 std::variant<Answer, EntryContent> decide_change(const state::Topics& topics,
@@ -27,9 +23,6 @@ std::variant<Answer, EntryContent> decide_change(const state::Topics& topics,
 // Returns the topic's settings after the change. `topic` is null for a new topic.
 SetLog settings_after(const state::Topic* topic, const ChangeTopicRequest& change,
                       const TopicDefaults& defaults);
-
-// Returns the level that the log needs for this change (KV11).
-std::uint32_t level_for(const ChangeTopicRequest& change);
 
 Refused no_such_topic(const Destination& to, const state::Topic* topic);
 

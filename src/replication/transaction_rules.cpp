@@ -98,7 +98,7 @@ Ruling TransactionRules::add(const Id& id, std::vector<PartitionId> partitions, 
   if ((!id.is_open && table_.open_count() >= table_.limits().open_max) ||
       table_.open_partition_count() + partitions.size() > table_.limits().open_partitions_max)
     return {txn::Status::tables_full};
-  if (id.is_open || !tail_.has_transaction_details()) bearer = {};
+  if (id.is_open) bearer = {};
   ruling.operations.emplace_back(
       txn::Add{id.name, std::move(partitions), is_version_2, clock_ms_, wall_ms_, std::string(bearer)});
   return ruling;
@@ -110,7 +110,7 @@ Ruling TransactionRules::stage(const txn::Request& request, const Id& id) const 
   Ruling ruling = add(id, {}, request.is_version_2, request.bearer);
   if (ruling.status == txn::Status::ok)
     ruling.operations.emplace_back(
-        txn::Stage{id.current.id, request.offsets, tail_.has_transaction_details()});
+        txn::Stage{id.current.id, request.offsets, true});
   return ruling;
 }
 

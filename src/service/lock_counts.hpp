@@ -8,9 +8,9 @@
 
 namespace bellwether::service {
 
-// Returns nullopt unless this node is the leader. A cluster that has never had a share group visits no group.
+// Returns nullopt unless this node is the leader.
 inline state::LockCounts lock_counts_at(Service& node, const state::ConsumerGroups& groups) {
-  if (!node.logs()->allows_share_groups() || !node.logs()->leadership().is_here()) return std::nullopt;
+  if (!node.logs()->leadership().is_here()) return std::nullopt;
   state::LockCounts::value_type counts;
   const auto members = node.group_members();
   groups.visit([&](const state::ConsumerGroup& group) {

@@ -43,16 +43,6 @@ void TopicService::prepare(OnDone done) {
   change(ChangeTopicRequest{}, std::move(done));
 }
 
-void TopicService::prepare_consumer_protocol(OnDone done) {
-  change({.level = state::consumer_protocol_level}, std::move(done));
-}
-
-void TopicService::prepare_share_groups(OnDone done) {
-  change({.level = state::share_groups_level}, std::move(done));
-}
-
-void TopicService::prepare_jobs(OnDone done) { change({.level = state::jobs_level}, std::move(done)); }
-
 void TopicService::change(ChangeTopicRequest request, const GrantPtr& grant, OnDone done) {
   if (auto refusal = refuse_change(grant, request)) return done(std::unexpected(*std::move(refusal)));
   if (request.action != ChangeTopicRequest::Action::prepare && !is_log_name(request.log))

@@ -141,19 +141,11 @@ class TopicService {
 
   // ---- the cluster
 
-  // Returns true if level 3 is committed here, which allows topics, record batches and consumer groups.
+  // Returns true if a level with topics and consumer groups is committed here. Only a leader of 0.4.0 waits for a request before it
+  // raises the log to that level.
   virtual bool is_prepared() const = 0;
   // Responds with Done once is_prepared() holds.
   void prepare(OnDone done);
-  // These functions check and request the level for Kafka's consumer protocol. Only the leader can raise that level.
-  virtual bool allows_consumer_protocol() const { return true; }
-  void prepare_consumer_protocol(OnDone done);
-  // These functions do the same for share groups.
-  virtual bool allows_share_groups() const { return true; }
-  void prepare_share_groups(OnDone done);
-  // These functions do the same for HTTP workers.
-  virtual bool allows_jobs() const { return true; }
-  void prepare_jobs(OnDone done);
   virtual MemberState state_of(NodeId) const { return {}; }
   virtual std::vector<NodeId> voters() const { return {}; }
   // Returns nullopt unless this node, as the leader, should send consumers to followers.

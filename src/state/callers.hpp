@@ -47,6 +47,7 @@ class Callers {
 
   // Returns null if the caller was evicted or never seen.
   const Caller* find(CallerId id) const;
+  bool is_empty() const { return tree_.size() == 0; }
   // Replaces all that was known about the caller.
   void remember(Caller caller);
 

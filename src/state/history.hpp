@@ -33,9 +33,6 @@ struct HistoryLimits {
   // Events of so short a time ago stay in spite of these limits, as long as the history has no more than `room_bytes`.
   std::uint64_t recent_ms = 5'000;
   std::uint64_t room_bytes = 64 * 1024 * 1024;
-  // If true, the leader raises the log to deletion_map_level before it compacts. Nodes always do so, while
-  // simulations also have to compact at the lower levels.
-  bool raises_level = false;
 };
 
 class History {

@@ -49,6 +49,8 @@ class Store {
   // Skips revisions so that none is reused, because clients may have seen changes that a forced recovery has lost (KV13).
   void pass_over_lost_revisions(const ResetCluster& reset = {});
 
+  // Returns true if no client's command has ever run. A caller is evicted only for another, so the table never empties.
+  bool is_unused() const { return callers_.is_empty(); }
   // Returns true if the store remembers that this batch of commands has run.
   bool has_run(const CommandGroup& group) const;
   // Returns the outcomes of a batch of commands that has already run.

@@ -5,33 +5,18 @@
 
 #include "base/assert.hpp"
 #include "base/checksum.hpp"
-#include "protocol/command.hpp"
-#include "protocol/group_configs.hpp"
-#include "protocol/login_revocation.hpp"
 #include "protocol/topic_name.hpp"
 #include "state/epochs.hpp"
 
 namespace bellwether::state {
 namespace {
 
+// From this level on, the log has the checksums of Kafka's numbered batches (KA6).
+constexpr std::uint32_t batch_checksums_level = 7;
 // Clients may have seen leaders of which a recovered log knows nothing.
 constexpr std::uint64_t leaderships_passed_over = 1'000;
 
 }  // namespace
-
-std::uint32_t level_for_commands(const Bytes& commands, std::uint32_t present) {
-  const auto bytes = commands.span();
-  if (present < revision_skips_level && command::has_one_that_skips(bytes)) return revision_skips_level;
-  const bool has_groups = present < kept_jobs_level && command::has_one_for_readers(bytes);
-  if (has_groups && command::has_one_for_kept_jobs(bytes)) return kept_jobs_level;
-  if (has_groups && present < sparse_windows_level && command::has_one_for_window_mode(bytes))
-    return sparse_windows_level;
-  if (has_groups && present < jobs_level && command::has_one_for_jobs(bytes)) return jobs_level;
-  if (has_groups && present < share_groups_level && command::has_one_for_share_groups(bytes))
-    return share_groups_level;
-  if (present < login_revocations_level && command::has_one_for_logins(bytes)) return login_revocations_level;
-  return has_groups ? logs_level : store_level;
-}
 
 ProducerId producer_id(std::uint64_t epoch, Index index) {
   return ProducerId{epoch * producers_per_epoch + index};
@@ -50,6 +35,13 @@ ProducerId Tables::id_at(Index index) const {
 Offset Tables::end_before_reset(const Partition& partition) const {
   const bool knows_gap = is_dated(epoch_) || partition.id == messages_part;
   return knows_gap ? partition.gaps.lowest(partition.next) : partition.next - offsets_passed_over;
+}
+
+bool Tables::is_unused() const {
+  const Topic& messages = *logs_.find(messages_log);
+  return next_offset() == 0 && logs_.partition_changes() == Topics().partition_changes() &&
+         messages.retain_ms == 0 && messages.configs.empty() && !transactions_.was_ever_used() &&
+         !producers_.has_owners() && epoch_ == 0;
 }
 
 void Tables::apply(Index index, const Entry& entry) {
@@ -142,7 +134,8 @@ bool Tables::place(const txn::Operation& operation) {
 // Every batch comes through here twice at each member, and the calls would cost as much as the work.
 [[gnu::flatten]] bool Tables::place(const Group& group) {
   if (group.is_copy || (group.is_record_batch && !has_logs())) return false;
-  if (group.checksum != 0 && !(group.key == no_key ? has_batch_checksums() : has_key_digests())) return false;
+  if (group.checksum != 0 && !(group.key == no_key ? level_ >= batch_checksums_level : has_key_digests()))
+    return false;
   if (group.number.is_transactional) return transactions_.place(group, {applied_ + 1, logs_, batch_numbers_});
   const Partition* partition = logs_.place(group, has_logs());
   if (partition == nullptr) return false;

@@ -12,6 +12,7 @@
 #include "protocol/ids.hpp"
 #include "state/batch_numbers.hpp"
 #include "state/kafka_transactions.hpp"
+#include "state/floor.hpp"
 #include "state/keys.hpp"
 #include "state/members.hpp"
 #include "state/producers.hpp"
@@ -26,6 +27,7 @@ constexpr std::uint32_t dated_epochs_level = 7;
 // A member that returns after more recoveries than this is not recognized.
 constexpr std::size_t former_clusters_max = 16;
 
+// Stored logs replay at the levels that they were written at (docs/internals/levels.md).
 // A replicated log of this level may have commands.
 constexpr std::uint32_t store_level = 2;
 // This level allows named topics, record batches and consumer groups.
@@ -40,20 +42,12 @@ constexpr std::uint32_t transactions_level = retention_level;
 constexpr std::uint32_t transaction_details_level = 6;
 // At the same level, a full table of consumer groups or transactional ids evicts from the largest application (LG17).
 constexpr std::uint32_t fair_eviction_level = transaction_details_level;
-// The same level allows groups of Kafka's consumer protocol.
-constexpr std::uint32_t consumer_protocol_level = transaction_details_level;
 // At this level the store remembers where compacted deletions were, and a compaction has a cause (KV16).
 constexpr std::uint32_t deletion_map_level = 7;
-// At the same level, the log and the state have the checksums of Kafka's numbered batches (KA6).
-constexpr std::uint32_t batch_checksums_level = 7;
 // At this level the name of a login can be revoked, and such a revocation can be lifted (LI10).
 constexpr std::uint32_t login_revocations_level = 8;
 // At this level the entry of a forced recovery says how many offsets each partition skips (LG13).
 constexpr std::uint32_t offset_skips_level = 9;
-// The same level allows share groups and the configs of groups (QU1, QU2).
-constexpr std::uint32_t share_groups_level = offset_skips_level;
-// At this level every leader applies a group's back-off, worker limit and delay, and serves HTTP workers (QU12 to QU16).
-constexpr std::uint32_t jobs_level = 10;
 // At this level a share group's window may count only unfinished records, and is stored with long runs.
 constexpr std::uint32_t sparse_windows_level = 11;
 // At this level an idempotency key is remembered with a digest of its messages (P3).
@@ -61,15 +55,8 @@ constexpr std::uint32_t key_digests_level = 12;
 // At the same level, restores and forced recoveries leave a gap in the topic `messages`, too (LG13).
 constexpr std::uint32_t messages_gaps_level = key_digests_level;
 static_assert(messages_gaps_level == ResetCluster::messages_skip_level);
-// The same level allows the command that skips revisions (KV18).
-constexpr std::uint32_t revision_skips_level = key_digests_level;
-// At the same level every leader retries failed jobs, and keeps unfinished ones, where configs say so (QU23, QU24).
+// At the same level the store forgets the configs that a `take` gave a group, when that group goes (QU23).
 constexpr std::uint32_t kept_jobs_level = key_digests_level;
-// This release understands all levels up to this one.
-constexpr std::uint32_t newest_level = key_digests_level;
-
-// Returns the level that these valid commands need. A need that the `present` level meets may be left out.
-std::uint32_t level_for_commands(const Bytes& commands, std::uint32_t present);
 
 // Returns the id of the producer that the entry at `index` registers. The epoch must not be dated (P1).
 ProducerId producer_id(std::uint64_t epoch, Index index);
@@ -111,8 +98,9 @@ class Tables {
   bool has_retention() const { return level_ >= retention_level; }
   bool has_transaction_details() const { return level_ >= transaction_details_level; }
   bool has_deletion_map() const { return level_ >= deletion_map_level; }
-  bool has_batch_checksums() const { return level_ >= batch_checksums_level; }
   bool has_key_digests() const { return level_ >= key_digests_level; }
+  // Returns true if no client has left a trace here, and the cluster was never recovered. The store has its own traces.
+  bool is_unused() const;
   // Returns the entry of the last restore or forced recovery since configs_level, or 0.
   Index recovered_at() const { return recovered_at_; }
   const std::string& cluster() const { return cluster_; }

@@ -54,11 +54,10 @@ class Version(unittest.TestCase):
 def version_and_level(read):
     """`read` returns the text of a source file."""
     parts = re.findall(r"#define BELLWETHER_VERSION_\w+ (\d+)", read("include/bellwether/version.hpp"))
-    constants = dict(re.findall(r"constexpr std::uint32_t (\w+) = (\w+);", read("src/state/tables.hpp")))
-    level = "newest_level"
-    while level in constants:
-        level = constants[level]
-    return tuple(map(int, parts)), int(level)
+    # A release names its newest level among the constants of its tables, or among the features above its floor.
+    floor = read("src/state/floor.hpp")
+    levels = re.findall(r"_level = (\d+);", read("src/state/tables.hpp") + floor) + re.findall(r'", (\d+)}', floor)
+    return tuple(map(int, parts)), max(map(int, levels))
 
 
 class VersionNumber(unittest.TestCase):

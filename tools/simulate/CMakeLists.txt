@@ -6,7 +6,7 @@ add_library(simulation STATIC
   generators/campaign.cpp generators/duel.cpp generators/files.cpp generators/graph.cpp generators/penta.cpp generators/quad.cpp
   generators/theatre.cpp generators/trio.cpp
   scenarios/clients.cpp scenarios/damage.cpp scenarios/disks.cpp scenarios/failover.cpp scenarios/hand_over.cpp scenarios/log.cpp scenarios/membership.cpp
-  scenarios/links.cpp scenarios/old_copies.cpp scenarios/isolation.cpp
+  scenarios/levels.cpp scenarios/links.cpp scenarios/old_copies.cpp scenarios/isolation.cpp
   scenarios/partitions.cpp scenarios/questions.cpp scenarios/reads.cpp scenarios/recovery.cpp scenarios/room.cpp scenarios/rules.cpp scenarios/scenario.cpp
   scenarios/snapshots.cpp scenarios/stage.cpp scenarios/store.cpp
   world/byte_disk.cpp world/clients.cpp world/cluster.cpp world/cluster_disks.cpp world/cluster_snapshots.cpp world/cluster_links.cpp world/cluster_messages.cpp

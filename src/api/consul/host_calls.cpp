@@ -42,9 +42,8 @@ void HostCalls::answer(const http::Request& request, const http::Target& target,
   const std::string address = parameter(target.query, "address");
   if (address.size() > address_bytes_max) return done(refuse(400, "the address is too long"));
   if (request.method == http::Method::remove && http::query_value(target.query, "sessions")) {
-    // An agent of 0.3.0 waits for two more seconds unless the body is a JSON object.
     registry_.end_sessions_of_host(name, address, request.grant, [done = std::move(done)](const auto& ended) {
-      done(ended ? json_response(R"({"sessions":0})") : answer_error(ended.error()));
+      done(ended ? json_response("true") : answer_error(ended.error()));
     });
   } else if (request.method == http::Method::remove) {
     registry_.remove_host(name, address, actor_of(request), [done = std::move(done)](const auto& removed) {

@@ -25,7 +25,6 @@
 #include "api/http/topics/group_bodies.hpp"
 #include "api/http/topics/group_routes.hpp"
 #include "api/http/topics/job_routes.hpp"
-#include "api/http/topics/library_commit.hpp"
 #include "api/http/topics/redrive_route.hpp"
 #include "api/http/topics/timer_routes.hpp"
 #include "api/http/topics/topic_routes.hpp"
@@ -250,8 +249,6 @@ const std::vector<Route> all = {
           redrive_group,
           {"limit,dry_run,force"},
           judges_grant},
-    Route{library_commit_path, Method::put, Right::token, commit_for_library,
-          json_body(library_commit_fields), judges_grant},
 };
 
 struct HostedCall {
@@ -369,7 +366,7 @@ std::variant<const Route*, Refusal> resolve(const Request& request) {
   const auto pattern = pattern_of(path);
   const bool exists =
       path == "*" ? request.method == Method::options : std::ranges::count(all, pattern, &Route::path) > 0;
-  if (!exists || (pattern == library_commit_path && request.method != Method::put))
+  if (!exists)
     return refuse(404, ErrorCode::unknown_type, "there is nothing at " + std::string(path),
                   hint_for_path(path));
   if (request.method == Method::options) return &options_route;

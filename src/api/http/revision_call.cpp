@@ -23,9 +23,6 @@ void begin_to_raise_revision(const TopicCall::Ptr& call) {
         refuse(400, ErrorCode::bad_packet, "to is a revision of at most " + std::to_string(most)));
   auto ran = [call, to = *to](const auto& outcome) {
     call->resume();
-    if (!outcome && outcome.error().code == ErrorCode::bad_packet)
-      return call->refuse(
-          refuse(501, ErrorCode::version, "the leader runs an older release", "upgrade all members"));
     if (!outcome) return call->refuse(outcome.error());
     call->audit("raised the revision of the key-value store to at least " + std::to_string(to));
     call->answer(R"({"revision":)" + std::to_string(outcome->revision) + "}\n");

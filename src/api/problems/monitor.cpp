@@ -81,12 +81,12 @@ Monitor::Facts Monitor::gather() const {
               consul::Nodes(service_),
               history_,
               Time::clock::now()};
-  if (topics.allows_share_groups()) facts.topics.dead_letter_topics = dead_letter_topics_in(topics.logs());
+  facts.topics.dead_letter_topics = dead_letter_topics_in(topics.logs());
   facts.topics.timers = topics.timers();
   if (const auto groups = service_.group_members()) {
     facts.topics.expiring_locks = groups->expiring_locks();
     facts.topics.job_outcomes = groups->job_outcomes();
-    if (topics.allows_share_groups()) facts.topics.http_workers = groups->http_workers();
+    facts.topics.http_workers = groups->http_workers();
   }
   facts.first_offsets.reserve(topics.logs().named_partitions() + 1);
   for (const auto& [name, topic] : topics.logs().all()) {

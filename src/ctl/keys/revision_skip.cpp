@@ -35,11 +35,11 @@ Result<void> skip_revisions_of(const KeyFile& file, const Options& options) {
     warn("the store would " + move + ", which needs the permission operate");
     return {};
   }
-  const auto raised = ask_store(options, {"PUT", "/v1/revision?to=" + to, ""}, {404}, Retry::writes_too);
-  if (raised && raised->status == 200) return {};
+  const auto raised = ask_store(options, {"PUT", "/v1/revision?to=" + to, ""}, {}, Retry::writes_too);
+  if (raised) return {};
   return failure(std::errc::operation_not_permitted,
                  "the store has to " + move + ", but " +
-                     (raised ? "the member runs an older release" : raised.error().what));
+                     raised.error().what);
 }
 
 }  // namespace bellwether::ctl

@@ -1,13 +1,11 @@
 // bellwetherctl queue and queues (docs/queues.md).
 #include <algorithm>
-#include <array>
 #include <nlohmann/json.hpp>
 #include <string>
 #include <utility>
 
 #include "base/printable.hpp"
 #include "client/offset_commits.hpp"
-#include "ctl/cluster/member_status.hpp"
 #include "ctl/cluster/problems_view.hpp"
 #include "ctl/commands.hpp"
 #include "ctl/queues/letter_copies.hpp"
@@ -17,9 +15,7 @@
 #include "ctl/topics/topic_commands.hpp"
 #include "protocol/group_configs.hpp"
 #include "protocol/topic_name.hpp"
-#include "replication/topic_changes.hpp"
 #include "settings/shell_word.hpp"
-#include "state/tables.hpp"
 
 namespace bellwether::ctl {
 namespace {
@@ -40,15 +36,8 @@ class QueueSetup {
           "--partitions cannot be used, because the group " + name_ +
               " reads other topics; use bellwetherctl topic TOPIC --partitions N for each of them");
     }
-    const std::uint32_t level = cluster_level();
     auto done = options_.pauses || options_.resumes ? set_pause() : add_missing();
     if (done && options_.timer.enables) done = add_timers();
-    if (level != 0 && level < needed_level_) {
-      const std::string line = "raised the cluster to level " + std::to_string(needed_level_) +
-                               ", so its members cannot go back to a release without that level";
-      changes_ += line + "\n";
-      if (options_.json) warn(line);
-    }
     return done;
   }
 
@@ -72,12 +61,6 @@ class QueueSetup {
     return put_configs({{delivery_paused_config, options_.pauses ? Json("true") : Json()}}).transform([this] {
       changes_ += (options_.pauses ? "paused the queue " : "resumed the queue ") + name_ + "\n";
     });
-  }
-
-  // Returns 0 if the level is unknown.
-  std::uint32_t cluster_level() const {
-    const auto status = status_of_any(options_);
-    return status ? status->level : 0;
   }
 
   Result<void> look_at_group() {
@@ -105,14 +88,6 @@ class QueueSetup {
     const Json body = {{"configs", edits}};
     return ask_for_json(options_, {"PUT", path_, body.dump()}).transform([&](const Json& group) {
       configs_ = group.at("configs");
-      const auto sets = [&](std::string_view name) {
-        return edits.contains(name) && configs_.contains(name);
-      };
-      if (sets(window_mode_config)) needed_level_ = std::max(needed_level_, state::sparse_windows_level);
-      if (std::ranges::any_of(std::array{failed_records_config, dead_letter_source_config, order_config,
-                                         delivery_rate_config, delivery_paused_config},
-                              sets))
-        needed_level_ = state::kept_jobs_level;
     });
   }
 
@@ -225,7 +200,6 @@ class QueueSetup {
                      "--timers cannot be used, because the group " + name_ +
                          " reads other topics; use bellwetherctl topic TOPIC --timers for each of them");
     return enable_timers(options_, name_).transform([this](const std::string& lines) {
-      if (!lines.empty()) needed_level_ = replication::timers_level;
       changes_ += lines;
     });
   }
@@ -245,39 +219,31 @@ class QueueSetup {
     if (takes_letters && !configs.contains(dead_letter_allowance_config))
       change["configs"][dead_letter_allowance_config] = "true";
     const std::string line = (found ? "changed the topic " : "created the topic ") + topic + "\n";
-    Result<std::string> obstacle;
-    if ((!found || topic == name_ + ".dead") && !configs.contains(keep_unfinished_config)) {
-      obstacle = put_keeping_jobs(topic, change);
-      if (!obstacle) return std::unexpected(obstacle.error());
-      if (obstacle->empty()) return changes_ += line, Result<void>();
+    const bool should_keep_jobs = (!found || topic == name_ + ".dead") && !configs.contains(keep_unfinished_config);
+    if (should_keep_jobs) {
+      const auto is_stored = put_keeping_jobs(topic, change);
+      if (!is_stored) return std::unexpected(is_stored.error());
+      if (*is_stored) return changes_ += line, Result<void>();
     }
     if (!change.empty()) {
       if (const auto changed = ask_about_topic(options_, topic, change.dump()); !changed)
         return std::unexpected(changed.error());
       changes_ += line;
     }
-    if (!obstacle->empty()) {
-      warn("a retention of " + topic + " would also delete unfinished jobs; " + *obstacle +
-           ", run: bellwetherctl topic " + topic + " --config " + std::string(keep_unfinished_config) +
+    if (should_keep_jobs) {
+      warn("a retention of " + topic + " would also delete unfinished jobs; with a token that may manage the topic, run: bellwetherctl topic " + topic + " --config " + std::string(keep_unfinished_config) +
            "=true");
     }
     return {};
   }
 
-  // Makes the change together with share.keep.unfinished. If that config is refused, nothing changes, and the result says
-  // when it can be set: the queue has to work during an upgrade, and for a token that may not change topics.
-  Result<std::string> put_keeping_jobs(const std::string& topic, Json change) {
+  // Makes the change together with share.keep.unfinished. Returns false, and changes nothing, if the token may not set that config.
+  Result<bool> put_keeping_jobs(const std::string& topic, Json change) {
     change["configs"][keep_unfinished_config] = "true";
     const auto response = ask_http(options_.members, options_.timeout,
                                    {"PUT", "/v1/topics/" + topic, change.dump()}, {}, Retry::writes_too);
-    const auto json = response.and_then(json_about_logs);
-    if (json) return needed_level_ = state::kept_jobs_level, "";
-    const int status = response ? response->status : 0;
-    if (status == 501 ||
-        (status == 400 && json.error().what.find(keep_unfinished_config) != std::string::npos))
-      return "once all members are upgraded";
-    if (status == 403) return "with a token that may manage the topic";
-    return std::unexpected(json.error());
+    if (response && response->status == 403) return false;
+    return response.and_then(json_about_logs).transform([](const std::string& /*json*/) { return true; });
   }
 
   // With its starts the group counts the jobs that wait, and those that are lost, before any worker has run. A group
@@ -309,8 +275,6 @@ class QueueSetup {
   std::string changes_;
   // This dead-letter topic has been seen to already.
   std::string letters_;
-  // The changes so far have needed this level.
-  std::uint32_t needed_level_ = 0;
 };
 
 }  // namespace

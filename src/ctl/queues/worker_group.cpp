@@ -137,10 +137,6 @@ class WorkerGroup {
       settings["configs"][dead_letter_allowance_config] = "true";
       settings["configs"][keep_unfinished_config] = "true";
       topic = co_await ask("PUT", "/v1/topics/" + name, settings.dump());
-      // A cluster refuses the second config until its upgrade is complete.
-      settings["configs"].erase(keep_unfinished_config);
-      if (topic.status == 400 || topic.status == 501)
-        topic = co_await ask("PUT", "/v1/topics/" + name, settings.dump());
     }
     if (topic.status != 200 || !takes_letters(topic)) co_return;
     const Reply token = co_await ask("GET", "/v1/token", "");

@@ -159,10 +159,6 @@ int run_register(const Options& options) {
   if (!registered) return not_done(registered.error().what);
   const ListedInstances after = agent->instances_called(id).value_or(ListedInstances());
   const ListedInstance* present = agent->own_in(after, id);
-  // A member of 0.3.0 ignores the condition, so another command may have replaced this instance.
-  if (const auto same = check_same_instance(*agent, service, present);
-      !same && same.error().code == std::errc::file_exists)
-    return not_done(same.error().what);
   std::string words = (present == nullptr ? printable(id) : present->in_words()) + " is registered";
   if (former != nullptr && present != nullptr && former->address != present->address)
     words += " in place of the instance at " + printable(former->address);

@@ -87,17 +87,8 @@ Result<void> restore_window(const Options& options, const std::string& group, co
                             const state::ShareWindow& window) {
   const Json body = {{"type", "share"},        {"back", true},    {"topic_id", number(topic_id)},
                      {"partition", partition}, {"offset", start}, {"window", to_base64(window.encode())}};
-  // A member of 0.3.0 refuses the field, but the next member may be upgraded.
-  client::HttpTerms terms = terms_about_logs();
-  terms.is_unsupported = [usual = terms.is_unsupported](const client::MemberResponse& response) {
-    return response.status == 400 || usual(response);
-  };
-  const client::HttpCall call{"PUT", client::path_of_group(group) + "/" + topic, body.dump()};
-  const auto response = ask_http(options.members, options.timeout, call, terms, Retry::writes_too);
-  if (response && response->status == 400)
-    return failure(std::errc::not_supported,
-                   "the cluster does not take them; its members need release 0.4.0");
-  return response.and_then(json_about_logs).transform([](const std::string& /*json*/) {});
+  return put_for_restore(options, client::path_of_group(group) + "/" + topic, body)
+      .transform([](const std::string& /*json*/) {});
 }
 
 std::uint64_t delivery_delay_ms(const Options& options, const state::ConsumerGroup& group) {
@@ -113,15 +104,12 @@ Result<void> restore_group_configs(const Options& options, const state::Consumer
       put_for_restore(options, client::path_of_group(group.name()), {{"configs", Json::object()}})
           .transform([](const std::string& json) { return Json::parse(json).at("configs"); });
   Json configs = Json::object();
-  // Members of 0.3.0 refuse share.failed.records, which must not cost the group its other configs.
-  Json newer = Json::object();
   for (const auto& [name, value] : list_configs(group.configs())) {
     if (!present || !present->contains(std::string(name)))
-      (name == failed_records_config && present ? newer : configs)[std::string(name)] = std::string(value);
+      configs[std::string(name)] = std::string(value);
   }
   // Without the cluster's values, the change could overwrite newer ones.
   if (!present) return std::unexpected(unset_configs(options, group.name(), configs, present.error()));
-  if (const auto set = set_group_configs(options, group.name(), newer); !set) warn(set.error().what);
   return set_group_configs(options, group.name(), configs);
 }
 

@@ -20,7 +20,6 @@ Result<void> check_no_workers(const Options& options, const state::ConsumerGroup
 Result<void> restore_starts(const Options& options, const std::string& group, const std::string& topic,
                             TopicId topic_id, const client::OffsetCommits::Offsets& starts);
 // Resets one partition of the group again, now with its window (QU25).
-// Errors: `not_supported` if no member takes windows, as those of 0.3.0 do not.
 Result<void> restore_window(const Options& options, const std::string& group, const std::string& topic,
                             TopicId topic_id, std::uint32_t partition, Offset start,
                             const state::ShareWindow& window);

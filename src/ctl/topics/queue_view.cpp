@@ -47,7 +47,7 @@ bool has_delayed_jobs(const Json& group) {
 
 bool has_timers(const Json& group) { return is_share_group(group) && group.contains("timers"); }
 
-// Nodes of 0.3.0 and followers know no age.
+// Followers know no age.
 std::string oldest_job_cell(const Json& object) {
   const auto ms = number_at(object, "oldest_job_ms");
   if (!ms) return "-";

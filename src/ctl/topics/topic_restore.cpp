@@ -227,7 +227,7 @@ class TopicRestore {
     if (drops_states) {
       warn("the finished jobs and the attempts of " + printable(group.name()) +
            " are not restored: " + outcome.error().what);
-      has_failed_windows_ = has_failed_windows_ || outcome.error().code != std::errc::not_supported;
+      has_failed_windows_ = true;
     }
     return repeated;
   }

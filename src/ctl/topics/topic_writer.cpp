@@ -10,7 +10,6 @@
 #include "client/group_builder.hpp"
 #include "ctl/commands.hpp"
 #include "ctl/http_calls.hpp"
-#include "protocol/group_configs.hpp"
 #include "protocol/timer_topics.hpp"
 #include "protocol/topic_configs.hpp"
 
@@ -138,10 +137,6 @@ void TopicWriter::send(std::uint32_t partition, client::PendingGroup group) {
 }
 
 void set_configs_of_copy(const Options& options, const std::string& topic, std::string configs) {
-  // Members of 0.3.0 refuse this config, which must not cost the topic the others. It has to precede retention.ms.
-  if (const auto keeps = find_config(configs, keep_unfinished_config))
-    set_topic_configs(options, topic, edit_configs({}, config_edit(keep_unfinished_config, keeps)));
-  configs = edit_configs(configs, config_edit(keep_unfinished_config, std::nullopt));
   // The copy may have timers that have fired since, so only the operator enables them (TM8).
   const bool had_timers = enables_timers(configs);
   set_topic_configs(options, topic, edit_configs(configs, config_edit(timers_config, std::nullopt)));

@@ -103,12 +103,6 @@ void Compactor::look() {
   engine_.follow_capacity();
   tell_cleaner();
   announce_dropped();
-  // Without an archive, old commands could never leave the kept space.
-  const auto space = store.space();
-  const bool is_filling = replica.lacks_room_for_messages() || (space && space->is_nearly_full());
-  const bool needs_level = (is_filling && replica.tail_state().has_store()) ||
-                           engine_.disk_report().has_dead_segment || replica.keeps_archive();
-  if (needs_level && !replica.tail_state().has_retention()) engine_.step()->enable_retention();
 
   if (const Index due = store.base_due(wall_clock_ms()); due > 0) return move_base(due);
   if (!replica.keeps_archive() && !reading_) store.prepare_base(wall_clock_ms());

@@ -4,15 +4,15 @@
 #include <set>
 
 #include "node/joining/contact.hpp"
-#include "state/tables.hpp"
 
 namespace bellwether::node {
 namespace {
 
-// A release that does not tell its level may have keys.
+// Releases up to 0.4.0 do not say whether their cluster is unused. They leave it at level 1 until a client writes something
+// other than messages.
 bool is_of_used_cluster(const Inquiry::Finding& member) {
   const StatusAnswer& status = member.status;
-  return status.next_offset > 0 || status.level == 0 || status.level >= state::store_level;
+  return !status.is_unused && (status.next_offset > 0 || status.level != 1);
 }
 
 // A backup on one node of a running cluster would give old data to clients (F8). The survivor of a recovery is exempt,

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <filesystem>
 #include <utility>
+#include <variant>
 
 #include "base/random_name.hpp"
 #include "node/joining/bootstrap.hpp"
@@ -55,7 +56,9 @@ start_table::Directory OwnData::condition() const {
   // A change of the members takes effect before it is committed (G1).
   const state::Tables tail = replication::tail_state_of(log_->state);
   if (tail.members().all().size() != 1 || !tail.members().has(identity_->id)) return with_fellows;
-  return tail.next_offset() == 0 && !tail.has_store() ? lone_unused : lone_used;
+  const bool has_commands = !log_->state.decided_state().store().is_unused() ||
+      std::ranges::any_of(log_->state.undecided(), [](const EntryPtr& entry) { return std::holds_alternative<Commands>(entry->content); });
+  return tail.is_unused() && !has_commands ? lone_unused : lone_used;
 }
 
 std::optional<std::vector<std::string>> OwnData::other_members() const {

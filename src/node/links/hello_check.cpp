@@ -25,7 +25,6 @@ Hello hello_to(const OwnName& own, NodeId to) {
   hello.rack = own.rack;
   hello.release = own.release;
   hello.shared_flags = own.shared_flags;
-  hello.accepts_bypass = true;
   return hello;
 }
 

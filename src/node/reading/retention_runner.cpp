@@ -52,7 +52,7 @@ void RetentionRunner::look_later() {
 }
 
 void RetentionRunner::look(std::uint64_t now_ms) {
-  if (!topics_.is_prepared() || !topics_.leadership().is_here()) return searched_.clear();
+  if (!topics_.leadership().is_here()) return searched_.clear();
   const state::Topics& topics = topics_.logs();
   const state::Topics::ByName& all = topics.all();
   if (searched_.size() > 2 * all.size())
@@ -77,7 +77,6 @@ void RetentionRunner::look(std::uint64_t now_ms) {
 
 // The node's flags drop messages without a trim. So a trim that moves nothing notes the empty range (TX22).
 void RetentionRunner::note_dropped_tails() {
-  if (!engine_.replica().decided_state().has_transaction_details()) return;
   const state::Topics& topics = topics_.logs();
   std::vector<ChangeTopicRequest> requests;
   auto next = topics.all().upper_bound(last_noted_name_);

@@ -4,36 +4,13 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
-#include <span>
 #include <string>
 #include <utility>
 #include <variant>
 
 #include "node/report/refusals.hpp"
-#include "protocol/group_configs.hpp"
-#include "state/tables.hpp"
 
 namespace bellwether::node {
-namespace {
-
-// An older leader would store these configs without knowing them. It would then write letters without their jobs, or
-// deliver jobs out of order.
-std::optional<ErrorAnswer> refuse_for_older_member(const command::Command& command,
-                                                   const replication::Replica& replica) {
-  const auto* change = std::get_if<command::ConfigureGroup>(&command);
-  const auto config = change == nullptr ? std::nullopt : config_ignored_before_kept_jobs(change->edits);
-  if (!config) return std::nullopt;
-  for (const auto& [id, member] : replica.tail_state().members().all()) {
-    if (replica.level_of(id).value_or(state::kept_jobs_level) >= state::kept_jobs_level) continue;
-    return refusal(ErrorCode::version,
-                   std::string(*config) + " needs level " + std::to_string(state::kept_jobs_level) +
-                       ", but " + member.address + " runs an older release",
-                   "nothing was changed; upgrade all members first");
-  }
-  return std::nullopt;
-}
-
-}  // namespace
 
 StoreRelay::StoreRelay(asio::io_context& io, NodeId self, Engine& engine)
     : engine_(engine),
@@ -42,8 +19,6 @@ StoreRelay::StoreRelay(asio::io_context& io, NodeId self, Engine& engine)
 
 void StoreRelay::run(const command::Command& command, service::StoreService::OnOutcome done,
                      const TraceParent& trace) {
-  if (auto refused = refuse_for_older_member(command, engine_.replica()))
-    return done(std::unexpected(*std::move(refused)));
   Call call;
   command::write(call.command, command);
   call.memory = memory_.try_acquire(call.command.size());
@@ -75,12 +50,9 @@ StoreRelay::Calls StoreRelay::take_calls(std::deque<Call>& waiting) {
   std::size_t bytes = 0;
   while (!waiting.empty() && calls.size() < group_commands_max) {
     bytes += waiting.front().command.size();
-    // A leader of the previous release refuses this command, and would refuse all others that come with it.
-    const bool goes_alone = command::has_one_that_skips(std::as_bytes(std::span(waiting.front().command)));
-    if (!calls.empty() && (goes_alone || bytes > group_bytes_max)) break;
+    if (!calls.empty() && bytes > group_bytes_max) break;
     calls.push_back(std::move(waiting.front()));
     waiting.pop_front();
-    if (goes_alone) break;
   }
   return calls;
 }

@@ -37,8 +37,6 @@ struct DiskReport {
   // The cleaner has written so many bytes since the node started.
   std::uint64_t rewritten_bytes = 0;
   std::uint64_t damaged_files = 0;
-  // A segment is dead enough to be cleaned, once the cluster has state::retention_level.
-  bool has_dead_segment = false;
 };
 
 }  // namespace bellwether::storage

@@ -201,10 +201,7 @@ DiskReport Survey::sweep(const Terms& terms) {
     report.archive_bytes += file.bytes;
     report.dead_bytes += file.dead_bytes;
   }
-  for (const Extent& segment : found.segments) {
-    report.dead_bytes += segment.dead_bytes;
-    report.has_dead_segment = report.has_dead_segment || 3 * segment.dead_bytes >= segment.bytes;
-  }
+  for (const Extent& segment : found.segments) report.dead_bytes += segment.dead_bytes;
   report.damaged_files = files_.archive().damage().size();
   return report;
 }

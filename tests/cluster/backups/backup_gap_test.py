@@ -45,10 +45,10 @@ class BackupAcrossAGap(BackupTest):
                 call(node, "POST", "topics/metrics/messages", "m" * 2 * MIB)
                 # The base passes this run, because nobody reads its response for now.
                 if count == 28:
-                    stream.request({"type": "backup", "level": 5})
+                    stream.request({"type": "backup", "level": 12})
             until(lambda: oldest_segment(node) > 1 and not values(node, "metrics"), "the first segment is gone")
             self.assertRegex(rest_of(stream), "^(entries )+backup (archived |backup )+snapshot (entries )*done$")
-            stream.request({"type": "backup", "level": 5, "after": 3, "ballot": {"round": 99, "priority": 0, "id": 1}})
+            stream.request({"type": "backup", "level": 12, "after": 3, "ballot": {"round": 99, "priority": 0, "id": 1}})
             self.assertEqual("wrong-cluster", rest_of(stream))
         call(node, "POST", "messages", "after")
         expected = everything(node)
@@ -95,7 +95,7 @@ class BackupAcrossAGap(BackupTest):
         call(node, "PUT", "topics/metrics", '{"retention_ms": 1000}')
         write(120)
         with Connection(node.address) as stream:
-            stream.send({"type": "backup", "level": 5})
+            stream.send({"type": "backup", "level": 12})
             snapshots = (packet for packet in iter(stream.receive, None) if packet["type"] in ("snapshot", "done"))
             self.assertEqual(0, next(snapshots)["pos"])
             write(20)

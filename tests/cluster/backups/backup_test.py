@@ -169,11 +169,11 @@ class RestoredCluster(BackupTest):
         with newest.open("ab") as file:
             file.write(b"what a run that was killed had written")
         (self.folder / "00000000000000009999.entries").write_bytes(b"likewise")
-        self.assertIn("messages 0 to 2", self.ctl("check", self.folder))
-        self.assertIn("messages 0 to 3", self.back_up(self.cluster.nodes[1]))
+        self.assertRegex(self.ctl("check", self.folder), r"\n  messages +1 +3\n")
+        self.back_up(self.cluster.nodes[1])
         self.assertTrue(newest.read_bytes().startswith(before[newest.name]))
         self.assertEqual([newest], list(self.folder.glob("*.entries")))
-        self.assertIn("messages 0 to 3", self.ctl("check", self.folder))
+        self.assertRegex(self.ctl("check", self.folder), r"\n  messages +1 +4\n")
 
     def test_ends_where_it_is_told(self):
         self.kv(self.leader, "app/limit", "-XPUT", "-d", "5")

@@ -204,7 +204,7 @@ class Strangers(SharedClusterTest):
 
     def test_that_play_a_member_without_its_key_are_refused(self):
         status = self.leader.status()
-        hello = {"type": "hello", "version": [11, 11], "cluster": status["cluster"], "epoch": 0,
+        hello = {"type": "hello", "version": [12, 12], "cluster": status["cluster"], "epoch": 0,
                  "former": [], "from": 1, "to": 1, "incarnation": 5, "address": "127.0.0.1:1", "priority": 0, "key": "00"}
         with packets.Connection(self.leader.address) as connection:
             connection.send(hello)

@@ -7,7 +7,7 @@ from case import ClusterTest
 from harness.cluster import Node
 from harness.waiting import until
 
-TWO_WAYS = r"upgrade all members to 0\.3\.0 \(commit 2b311abe\) first.* or stop all nodes"
+TWO_WAYS = r"upgrade all members to 0\.4\.0 \(commit 13738b63\) first.* or stop all nodes"
 
 
 def hello(sender: Node, receiver: Node, level: int) -> dict[str, Any]:
@@ -33,14 +33,14 @@ class WithAnAbsentMember(ClusterTest):
     def test_a_program_below_the_floor_is_refused_and_logged_once(self) -> None:
         leader = self.cluster.wait_until_serving()
         # A join from a dead member's address would otherwise remove that member.
-        join = {"type": "join", "token": "9b1c", "address": self.absent.address, "level": 10}
+        join = {"type": "join", "token": "9b1c", "address": self.absent.address, "level": 11}
         for node in self.others:
-            for packet, code in 2 * [(hello(self.absent, node, 10), "version"), (join, "refused")]:
+            for packet, code in 2 * [(hello(self.absent, node, 11), "version"), (join, "refused")]:
                 refusal = node.ask(packet)
                 self.assert_error(code, refusal)
                 self.assertRegex(refusal["message"], TWO_WAYS)
         self.append(leader, "the cluster goes on")
-        self.assertEqual("hello", leader.ask(hello(self.absent, leader, 11))["type"])
+        self.assertEqual("hello", leader.ask(hello(self.absent, leader, 12))["type"])
         self.assertIn(self.absent.id, [member["id"] for member in leader.status()["members"]])
         for node in self.others:
             node.stop()
@@ -68,4 +68,4 @@ class WithAnAbsentMember(ClusterTest):
             node.stop(signal.SIGINT)
         self.wait_until_noted(newcomers)
         for node in newcomers:
-            self.assertRegex((node.data / "levels").read_text(), rf"\n{self.absent.id} 1[1-9]\n")
+            self.assertRegex((node.data / "levels").read_text(), rf"\n{self.absent.id} 1[2-9]\n")

@@ -38,7 +38,7 @@ class Impostors(Siege):
 
     def hello(self, **fields):
         """As the follower would say it to the leader, but for `fields`."""
-        return {"type": "hello", "version": [11, 11], "cluster": self.status["cluster"], "epoch": 0, "former": [],
+        return {"type": "hello", "version": [12, 12], "cluster": self.status["cluster"], "epoch": 0, "former": [],
                 "from": self.follower.id, "to": self.leader.id, "incarnation": self.random.getrandbits(63),
                 "address": NOBODY_LISTENS, "priority": 0, "key": self.key, **fields}
 
@@ -120,7 +120,7 @@ class Impostors(Siege):
 
 
 def join(token, address, **fields):
-    return {"type": "join", "token": token, "address": address, "priority": 0, "level": 11, **fields}
+    return {"type": "join", "token": token, "address": address, "priority": 0, "level": 12, **fields}
 
 
 class Joiners(Siege):

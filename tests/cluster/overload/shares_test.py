@@ -299,16 +299,6 @@ class SharesDuringAnUpgrade(ClusterTest):
         self.assertIn(b"--prefix-limit", post("clicks")[1])
         self.assertEqual(0, self.enterContext(Client(older, "orders")).describe()["error"])
 
-    def test_an_older_leader_gets_no_config_that_it_would_ignore(self) -> None:
-        with mock.patch.object(self.cluster, "programs", OLD_PROGRAMS):
-            older = self.cluster.add_node("--priority", "1")
-        newer = self.cluster.add_node()
-        self.assertIs(older, self.cluster.wait_until_serving())
-        with contextlib.closing(http.client.HTTPConnection(newer.address, timeout=60)) as connection:
-            body = json.dumps({"configs": {"errors.deadletterqueue.copy.topic": "mails"}})
-            connection.request("PUT", "/v1/groups/mails", body)
-            self.assertIn(b"runs an older release", connection.getresponse().read())
-
 
 @needs_root
 @thorough("it floods three members through their failovers")

@@ -223,7 +223,7 @@ class DashboardWithTokens(PageTest):
 
 @with_older_release
 class LeaderViewInAnUpgrade(ClusterTest):
-    def test_a_token_never_gets_the_unfiltered_response_of_an_older_leader(self) -> None:
+    def test_a_token_gets_the_filtered_response_of_a_leader_of_either_release(self) -> None:
         access = Access(self.addCleanup).use(self.addCleanup)
         new, self.cluster.programs = self.cluster.programs, OLD_PROGRAMS
         upgraded, old = self.cluster.start(2)
@@ -231,9 +231,12 @@ class LeaderViewInAnUpgrade(ClusterTest):
         upgraded.stop()
         upgraded.start()
         self.cluster.wait_until_whole(2)
-        self.move_leader(old)
-        for topic in ("orders", "hidden"):
-            for path, body in ((f"topics/{topic}/messages", "job"), (f"groups/packing/{topic}/take?wait=30s", None)):
-                self.assertIn("offset", call_with_token(access, old, access.token("anna", "all"), "POST", path, body))
-        group = call_with_token(access, upgraded, access.token("team", "read=orders"), "GET", "groups/packing?leader")
-        self.assertEqual((["orders"], None), ([one["topic"] for one in group["topics"]], group["jobs"]["running"]))
+        anna, team = access.token("anna", "all"), access.token("team", "read=orders")
+        for leader, follower in ((old, upgraded), (upgraded, old)):
+            self.move_leader(leader)
+            group = f"groups/under-{leader.name}"
+            for topic in ("orders", "hidden"):
+                for path, body in ((f"topics/{topic}/messages", "job"), (f"{group}/{topic}/take?wait=30s", None)):
+                    self.assertIn("offset", call_with_token(access, leader, anna, "POST", path, body))
+            shown = call_with_token(access, follower, team, "GET", f"{group}?leader")
+            self.assertEqual((["orders"], 1), ([one["topic"] for one in shown["topics"]], shown["jobs"]["running"]))

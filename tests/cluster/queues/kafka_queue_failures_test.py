@@ -2,7 +2,6 @@
 import contextlib
 import itertools
 import os
-import re
 import signal
 
 from backup_test import BackupTest
@@ -15,11 +14,10 @@ from logs_restored_test import call
 from queue_case import QueueTest, attempts_of
 from small_kafka import API_VERSIONS, PRODUCE, batch
 from small_kafka_groups import LIST_GROUPS, OFFSET_COMMIT, Member, codes_in, commit
-from small_kafka_share import (ACCEPT, DESCRIBE_SHARE_OFFSETS, INVALID_REQUEST, NOT_LEADER, REJECT, RELEASE, RENEW,
+from small_kafka_share import (ACCEPT, INVALID_REQUEST, NOT_LEADER, REJECT, RELEASE, RENEW,
                                SHARE_ACKNOWLEDGE, SHARE_DESCRIBE, UNKNOWN_MEMBER_ID, Job, Worker, acknowledgements,
-                               error_in, group_configs, jobs_in)
+                               error_in, jobs_in)
 
-SHARE_LEVEL = 9
 # An election that no test has asked for would void the workers' locks.
 STEADY = ["--quiet", "--heartbeat", "1000"]
 UNFINISHED = {b"running": 1, b"released": 2}
@@ -325,33 +323,8 @@ class QueueWithoutSpace(FullDiskQueueTest):
         self.check_that_the_write_is_retried(worker)
 
 
-class LevelTest(QueueTest):
-    def level(self) -> int:
-        status = self.cluster.ctl("status", at=self.cluster.wait_until_serving()).stdout.decode()
-        return int(re.findall(r"; level (\d+)", status)[0])
-
-
-class QueueLevel(LevelTest):
-    def test_only_the_use_of_a_share_group_raises_it(self) -> None:
-        self.cluster.add_node("--rebalance-delay", "0")
-        self.create_topic(self.name)
-        self.produce(b"job")
-        kafka = self.connect()
-        member = Member(kafka, "billing", [self.name]).join_alone()
-        self.assertEqual(0, commit(kafka, log=self.name, offset=1, **member.name))
-        # A console makes these calls just to look.
-        kafka.ask(LIST_GROUPS, 5, types=["share"])
-        for group in ("billing", "missing"):
-            kafka.ask(SHARE_DESCRIBE, 1, groups=[group])
-            kafka.ask(DESCRIBE_SHARE_OFFSETS, 1, groups=[{"group": group}])
-            group_configs(kafka, group)
-        self.assertLess(self.level(), SHARE_LEVEL)
-        self.worker().join()
-        self.assertEqual(SHARE_LEVEL, self.level())
-
-
 @with_older_release
-class QueueUpgrade(LevelTest):
+class QueueUpgrade(QueueTest):
     def work_one_round(self, number: int) -> None:
         """Finishes the job that the previous round has released, and accepts, rejects and releases a new job each."""
         kinds = {f"{name} {number}".encode(): kind
@@ -387,4 +360,3 @@ class QueueUpgrade(LevelTest):
             self.cluster.wait_until_whole(3)
             self.move_leader(node)
             self.work_one_round(number)
-        self.assertEqual(SHARE_LEVEL, self.level())

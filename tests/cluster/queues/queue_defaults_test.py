@@ -3,11 +3,11 @@ import os
 import random
 import tempfile
 
-from case import OLD_PROGRAMS, SharedClusterTest, with_older_release
+from case import SharedClusterTest
 from harness import processes
 from harness.waiting import DEADLINE_S, until
 from http_worker import HttpWorker
-from kafka_queue_failures_test import STEADY, LevelTest
+from kafka_queue_failures_test import STEADY
 from queue_commands_test import NO_BACKOFF, WorkTest
 from small_kafka_transactions import Transactor
 
@@ -100,29 +100,6 @@ class QueueDefaults(DefaultsTest, SharedClusterTest):
         self.put("next")
         self.assertEqual(["next"], [job["message"] for job in worker.take()])
         self.assertEqual((200, 5), (worker.settle("accept", worker.last), self.described("start")))
-
-
-@with_older_release
-class QueueDefaultsInAnUpgrade(DefaultsTest, LevelTest):
-    def test_queues_work_without_the_new_configs_until_the_last_member_has_them(self) -> None:
-        self.cluster.flags = STEADY
-        new, self.cluster.programs = self.cluster.programs, OLD_PROGRAMS
-        nodes = self.cluster.start(2)
-        self.cluster.programs = new
-        for number, node in enumerate(nodes):
-            node.stop()
-            node.start()
-            self.cluster.wait_until_whole(2)
-            self.move_leader(node)
-            is_complete = node is nodes[-1]
-            self.request("PUT", f"topics/taken{number}")
-            self.http_worker(f"taken{number}").take(wait="0")
-            configs = self.request("GET", f"groups/taken{number}")[0].get("configs", {})
-            self.assertEqual(is_complete, "share.failed.records" in configs)
-            for at in nodes:
-                done = self.cluster.ctl("queue", f"queue{number}-{at.port}", at=at)
-                self.assertEqual((0, not is_complete), (done.returncode, KEEP.encode() in done.stderr), done)
-            self.assertEqual(12 if is_complete else 11, self.level())
 
 
 class QueueDefaultsHistory(DefaultsTest):

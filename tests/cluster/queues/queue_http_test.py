@@ -7,11 +7,10 @@ from case import SharedClusterTest
 from harness.cluster import Node
 from harness.waiting import until
 from http_worker import HttpWorker, TakenJob
-from kafka_queue_failures_test import SHARE_LEVEL, STEADY, FullDiskQueueTest, LevelTest
+from kafka_queue_failures_test import STEADY, FullDiskQueueTest
 from queue_case import LONG_LOCKS, QueueTest, attempts_of, values_of
 from small_kafka_share import RELEASE
 
-KEPT_JOBS_LEVEL = 12
 ACTIONS = ("accept", "release", "reject", "renew")
 
 
@@ -137,7 +136,7 @@ class HttpWorkers(HttpQueueTest, SharedClusterTest):
         self.assertEqual({letter * 400_000: 1 for letter in "abcd"}, attempts_in(jobs))
 
 
-class HttpWorkersOnBadDays(HttpQueueTest, FullDiskQueueTest, BackupTest, LevelTest):
+class HttpWorkersOnBadDays(HttpQueueTest, FullDiskQueueTest, BackupTest):
     def test_a_member_stops_in_spite_of_waiting_calls(self) -> None:
         self.cluster.flags = STEADY
         self.cluster.start(3)
@@ -157,13 +156,11 @@ class HttpWorkersOnBadDays(HttpQueueTest, FullDiskQueueTest, BackupTest, LevelTe
         self.produce(b"job")
         self.assertEqual((200, {"job": 1}), (worker.receive(waiting), attempts_in(worker.last)))
 
-    def test_only_a_take_or_a_new_config_raises_the_level_and_a_restore_keeps_both(self) -> None:
+    def test_a_restore_keeps_the_configs_and_the_receipts_of_running_jobs(self) -> None:
         node = self.cluster.add_node()
         self.create_jobs(b"running", b"waiting")
         self.assertEqual(404, HttpWorker(node.address, self.name, "missing").post("take"))
-        self.assertEqual(SHARE_LEVEL, self.level())
         running = self.http_worker().take()
-        self.assertEqual(KEPT_JOBS_LEVEL, self.level())
         self.configure({"share.worker.max.record.locks": 1})
         self.back_up()
         self.produce(b"undone")

@@ -3,14 +3,14 @@ import select
 import subprocess
 import time
 
-from case import OLD_PROGRAMS, SharedClusterTest, with_older_release
+from case import SharedClusterTest
 from harness import processes
 from harness.waiting import until
 from http_worker import HttpWorker, TakenJob
-from kafka_queue_failures_test import SHARE_LEVEL, STEADY, LevelTest
+from kafka_queue_failures_test import STEADY
 from queue_case import attempts_of, values_of
 from queue_commands_test import WorkTest
-from queue_http_test import KEPT_JOBS_LEVEL, HttpQueueTest, attempts_in
+from queue_http_test import HttpQueueTest, attempts_in
 from small_kafka_share import RELEASE, configure, jobs_in
 
 ORDERED: dict[str, object] = {"share.order": "key", "share.retry.backoff.ms": 0}
@@ -205,7 +205,7 @@ class Priorities(OrderTest, SharedClusterTest):
         self.assertEqual(["rejected"], self.dead_letters())
 
 
-class OrderOnBadDays(OrderTest, LevelTest):
+class OrderOnBadDays(OrderTest):
     def test_a_new_leader_holds_the_keys_of_running_jobs_and_delivers_the_others(self) -> None:
         self.cluster.start(3)
         self.create_jobs(configs=ORDERED)
@@ -216,31 +216,3 @@ class OrderOnBadDays(OrderTest, LevelTest):
         self.assertEqual(["c1"], messages_in(worker.take(10)))
         self.assertEqual([200, 200], [worker.settle("accept", [accepted]), worker.settle("renew", [renewed])])
         self.assertEqual({"a2": 1}, attempts_in(worker.take(10)))
-
-    def test_a_config_raises_the_level(self) -> None:
-        self.cluster.add_node()
-        self.create_queue()
-        self.assertEqual(SHARE_LEVEL, self.level())
-        self.assertIn("raised the cluster to level 12", self.ctl("queue", self.name, "--pause"))
-        self.assertEqual(KEPT_JOBS_LEVEL, self.level())
-
-
-@with_older_release
-class OrderInAnUpgrade(OrderTest, LevelTest):
-    def test_nothing_that_an_older_leader_would_ignore_is_accepted(self) -> None:
-        self.cluster.flags = STEADY
-        new, self.cluster.programs = self.cluster.programs, OLD_PROGRAMS
-        upgraded, old = self.cluster.start(2)
-        self.cluster.programs = new
-        self.create_jobs(b"job")
-        upgraded.stop()
-        upgraded.start()
-        self.cluster.wait_until_whole(2)
-        worker = HttpWorker(upgraded.address, self.name, f"messages,{self.name}")
-        for leader in (old, upgraded):
-            self.move_leader(leader)
-            for config in ("share.order=key", f"{RATE}=1/s", f"{PAUSED}=true"):
-                refused = self.cluster.ctl("group", self.name, "--config", config, at=upgraded)
-                self.assertIn(b"needs level 12", refused.stderr)
-            self.assertEqual(501 if leader is old else 200, worker.post("take"), worker.last)
-        self.assertLess(self.level(), KEPT_JOBS_LEVEL)

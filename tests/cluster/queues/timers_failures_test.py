@@ -1,4 +1,4 @@
-"""Timers beside failovers, backups, upgrades, tokens and their limit (docs/internals/timers.md)."""
+"""Timers beside failovers, backups, tokens and their limit (docs/internals/timers.md)."""
 import collections
 import datetime
 import http.client
@@ -8,14 +8,13 @@ import time
 
 import closed
 from backup_test import BackupTest
-from case import ClusterTest, programs, thorough, with_older_release
+from case import ClusterTest, thorough
 from compaction_test import AT_ONCE, configure
 from harness.waiting import until
 from log_calls_test import call
 from small_kafka import Connection, with_gzip
 from timer_case import (HOUR_MS, batch_of, jobs_in, now_ms, produce, run_ctl, timer, tombstone, values_in,
                         values_so_far, wait_for_pending)
-from upgrade_test import UpgradeTest
 
 KAFKA_STORAGE_ERROR = 56
 
@@ -194,17 +193,3 @@ class TimerLimit(ClusterTest):
             self.assertEqual(0, produce(kafka, "jobs0.timers", cancels)["error"])
         wait_for_pending(node, "jobs0", 190_000)
         call(node, "POST", "/v1/topics/jobs0/timers?delay=1h", b"job")
-
-
-@with_older_release
-class TimersInUpgrades(UpgradeTest):
-    def test_timers_wait_until_all_members_are_upgraded(self) -> None:
-        [older] = self.start_previous(1)
-        newer = self.cluster.add_node()
-        for leader in (older, newer):
-            self.move_leader(leader, at=newer)
-            self.assertIn("level 12", run_ctl(self.cluster, "topic", "jobs", "--timers", at=newer, status=1))
-            call(newer, "GET", "/v1/topics/jobs.timers", status=404)
-        self.restart(older, programs())
-        run_ctl(self.cluster, "topic", "jobs", "--timers", at=newer)
-        self.assertEqual((12, []), (newer.status()["level"], values_so_far(older, "jobs")))

@@ -45,7 +45,7 @@ class LoginsOverSlowLink(WithLogins):
         self.assertTrue(lines == [line for line in read if line.startswith("line-")])
         backup = self.access.folder / "backup"
         self.outlive_jwts("bellwetherctl", "backup", backup)
-        self.expect_exit(0, "holds messages 0 to 11999 ", self.start("bellwetherctl", "check", backup))
+        self.expect_exit(0, "  messages  1           12000\n", self.start("bellwetherctl", "check", backup))
 
     @thorough("the log has to outgrow a segment")
     def test_a_backup_whose_snapshot_outlasts_each_jwt_says_so(self):

@@ -144,7 +144,7 @@ class RevokedLogin(LoginsTest):
         self.assertIn("was revoked", refusal(node, self.ann))
 
         self.back_up()
-        self.assertEqual(7, json.loads((self.folder / "backup.json").read_text())["format"])
+        self.assertEqual(10, json.loads((self.folder / "backup.json").read_text())["format"])
         restored = self.restore("--to-offset", str(later))
         self.wait_until_served(self.bob, restored)
         self.assertEqual([b"before"], packets.tail(restored.address))

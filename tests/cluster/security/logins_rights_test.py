@@ -42,5 +42,4 @@ class LoginRightsInAnUpgrade(WithJwts):
         assert OLD_PROGRAMS
         self.start(OLD_PROGRAMS)
         self.prepare_cases()
-        self.cases.status_at_newest_level = 501
         self.try_every_row()

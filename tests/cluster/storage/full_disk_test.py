@@ -148,7 +148,7 @@ class FullDisk(ClusterTest):
             until(lambda: node.status()["next_offset"] == len(messages), f"{node.name} has all messages")
             self.assertEqual(messages, packets.tail(node.address, local=True), node.name)
 
-    def test_of_a_restarted_majority_does_not_keep_the_level_from_rising(self):
+    def test_of_a_restarted_majority_takes_the_first_key(self):
         *majority, absent = nodes = self.start(small={1, 2, 3})
         for node in nodes:
             node.disk.fill()

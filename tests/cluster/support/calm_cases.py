@@ -90,7 +90,7 @@ def new_member(store: FullStore) -> None:
 
 @case("backup")
 def backup(store: FullStore) -> None:
-    assert send_all(store.follower, line(type="backup", level=8)).endswith(line(type="done"))
+    assert send_all(store.follower, line(type="backup", level=12)).endswith(line(type="done"))
 
 
 @case("snapshot", "checkpoint")

@@ -74,8 +74,6 @@ def as_json(value: Any) -> Any:
 
 class Cases:
     """Makes what the requests refer to. `call` sends a request with all rights, and returns the answer's body."""
-    # A call that needs the newest level gets this status.
-    status_at_newest_level = 200
 
     def __init__(self, call: Callable[[Http], bytes], token: str, cluster: str) -> None:
         self.call, self.token, self.cluster = call, token, cluster
@@ -130,9 +128,9 @@ class Cases:
             "move-leader": {"type": "move-leader", "member": 1},
             "revoke": {"type": "revoke", "name": "gone"},
             "purge": {"type": "purge", "files": 1 << 40},
-            "hello": {"type": "hello", "version": [11, 11], "cluster": self.cluster, "epoch": 0, "former": [],
+            "hello": {"type": "hello", "version": [12, 12], "cluster": self.cluster, "epoch": 0, "former": [],
                       "from": 9, "to": 1, "incarnation": 1, "key": "?", **member},
-            "join": {"type": "join", "token": "9b1c", "level": 11, **member},
+            "join": {"type": "join", "token": "9b1c", "level": 12, **member},
             "consensus": {"type": "hbreq", "r": 8},
             "run": {"type": "run", "caller": 1, "sequence": 1, "count": 1, "body": COMPACTION},
             "run that writes one key": {"type": "run", "caller": next(unique), "sequence": 1, "count": 1, "body": PUT},
@@ -160,7 +158,7 @@ class Cases:
             "GET /v1/messages": [Http("GET", path), Http("HEAD", path)],
             "POST /v1/messages": [Http("POST", path, "hello"), Http("PUT", path, "hello")],
             "POST /v1/messages with a lock": [Http("POST", path, "hello", lock)],
-            "PUT /v1/revision": [Http(method, "/v1/revision?to=1", status=self.status_at_newest_level)],
+            "PUT /v1/revision": [Http(method, "/v1/revision?to=1")],
             "PUT /v1/silences": [SILENCE],
             "DELETE /v1/silences": [Http(method, SILENCE.target, before=(SILENCE,))],
             "DELETE /v1/transactions/*": [Http(method, "/v1/transactions/app-unknown", status=404)],

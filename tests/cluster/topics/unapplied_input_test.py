@@ -3,7 +3,7 @@ import json
 from typing import Any
 
 from case import SharedClusterTest
-from log_calls_test import call, lines, opened
+from log_calls_test import call, opened
 
 TOLERANT = {"/", "/dashboard/{file}", "/healthz", "/readyz", "/metrics", "/api/v1/log"}
 # With these queries and bodies each call would succeed, so only the unknown part can be the reason for its refusal.
@@ -74,17 +74,6 @@ class UnappliedInput(SharedClusterTest):
         self.assertEqual("compact", call(self.leader, "PUT", path, shown | {"cleanup": "compact"})["cleanup"])
         self.assert_refused("PUT", path, shown | {"retention_ms": 1000}, "different values")
 
-    def test_only_the_commit_of_the_previous_library_keeps_its_former_names(self) -> None:
-        topic_id = call(self.leader, "PUT", "/v1/topics/linked", {"partitions": 2})["id"]
-        call(self.leader, "POST", "/v1/topics/linked/messages?lines&partition=1", b"a\nb\nc")
-        path = "/v1/readers/static/linked"
-        call(self.leader, "PUT", path, {"next": [0, 1], "log_id": topic_id})
-        call(self.leader, "PUT", path, {"part": 1, "next": 2, "log_id": topic_id})
-        self.assertIn('"back":true', call(self.leader, "PUT", path, {"part": 1, "next": 1}, status=409)["hint"])
-        call(self.leader, "PUT", path, {"part": 1, "next": 3, "log_id": topic_id + 1}, status=404)
-        for body in ({"next": "end"}, {"next": [0, 0], "back": True}):
-            call(self.leader, "PUT", path, body, status=400)
-        unread = lines(self.leader, "/v1/topics/linked/messages?group=static")
-        self.assertEqual(["c"], [line["message"] for line in unread])
-        for gone in ("/v1/logs", "/v1/logs/linked/messages", "/v1/readers", "/v1/readers/static", path):
+    def test_a_former_path_names_its_successor(self) -> None:
+        for gone in ("/v1/logs", "/v1/logs/linked/messages", "/v1/readers", "/v1/readers/static/linked"):
             self.assertRegex(call(self.leader, "GET", gone, status=404)["hint"], "^use /v1/(topics|groups)$")

@@ -12,7 +12,6 @@ struct Service {
   explicit Service(state::ProducerLimits limits = {}, bool serves_strangers = false)
       : table(n3, 3, 0, limits) {
     table.serves_strangers = serves_strangers;
-    table.floor_level = state::floor_level;
     table.restart();
     table.make_leader({n1, n2});
     settle();
@@ -218,17 +217,6 @@ TEST(ClientRules, P9WhileStrangersAreServedTheProducersOfNobodyAreEverybodys) {
   s.settle();
   EXPECT_EQ(s.offset_of(first), s.offset_of(repeated));
   EXPECT_EQ(s.offset_of(next), 1u);
-}
-
-// A member that was dead for long once kept every program from appending.
-TEST(ClientRules, KV17AnOwnerWaitsForNoMember) {
-  Service s;
-  const RequestId request =
-      s.table.ask([](Replica& replica, RequestId id) { replica.register_producer(id, "billing"); });
-  s.settle();
-  const ProducerId producer = std::get<RegisterDone>(*s.table.answer_to(request)).producer;
-  EXPECT_EQ(s.table.replica->decided_state().level(), state::store_level);
-  EXPECT_FALSE(s.table.replica->decided_state().producers().knows(producer, ClientName("another")));
 }
 
 TEST(ClientRules, P9AKeyWithANameIsLookedUpWithoutOneOnlyWhileStrangersAreServed) {

@@ -139,7 +139,9 @@ TEST(RoomRules, TakenUpAgainWhenThereIsRoom) {
 // Node 3 of three leads; all are at its noop, entry 6.
 struct Reign {
   Table table{n3, 3};
-  Reign() {
+  explicit Reign(bool raises_to_floor = false) {
+    table.raises_to_floor = raises_to_floor;
+    table.restart();
     table.make_leader({n1, n2});
     table.sync();
     table.accept_all(n1);
@@ -220,11 +222,7 @@ TEST(RoomRules, ALeaderRefusesWhatAMajorityHasNoRoomFor) {
 struct ReignWithTopic : Reign {
   using Action = ChangeLogRequest::Action;
 
-  ReignWithTopic() {
-    for (const NodeId id : {n1, n2})
-      table.step([id](Replica& replica) { replica.on_level(id, state::logs_level); });
-    EXPECT_TRUE(changes(Action::make));
-  }
+  ReignWithTopic() : Reign(true) { EXPECT_TRUE(changes(Action::make)); }
   bool is_taken() {
     table.step([](Replica& replica) { replica.seal(); });
     table.sync();

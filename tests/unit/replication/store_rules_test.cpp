@@ -27,6 +27,8 @@ std::string encoded(const command::Command& command) {
 class StoreRules : public testing::Test {
  protected:
   StoreRules() {
+    table.raises_to_floor = true;
+    table.restart();
     table.make_leader({n1, n2});
     settle();
   }
@@ -45,6 +47,9 @@ class StoreRules : public testing::Test {
   void tell_level(NodeId member, std::uint32_t level) {
     table.step([=](Replica& replica) { replica.on_level(member, level); });
   }
+  RequestId use_feature_above_floor() {
+    return table.ask([](Replica& replica, RequestId id) { replica.change_log(id, {.level = state::floor_level + 1}); });
+  }
   RequestId run(const command::Command& command) { return run(Bytes::of(encoded(command))); }
   RequestId run(const Bytes& bytes) {
     const CommandGroup group{.caller = CallerId{5},
@@ -61,86 +66,49 @@ class StoreRules : public testing::Test {
   std::uint64_t last_request = 1'000;
 };
 
-TEST_F(StoreRules, KV11TheFirstCommandWaitsForTheLastOldMember) {
-  tell_level(n1, 2);
-  const auto unknown = std::get<Refused>(*table.answer_to(run(command::End{session_id})));
-  EXPECT_EQ(unknown.code, ErrorCode::version);
-  EXPECT_THAT(unknown.reason, HasSubstr("node 2"));
-  EXPECT_THAT(unknown.reason, HasSubstr("has not said yet"));
-  tell_level(n2, 1);
-  const auto older = std::get<Refused>(*table.answer_to(run(command::End{session_id})));
-  EXPECT_THAT(older.reason, HasSubstr("runs an older release"));
-  tell_level(n2, 2);
-  sequence = 0;
-  const RequestId request = run(command::End{session_id});
-  settle();
-  EXPECT_TRUE(std::holds_alternative<RunDone>(*table.answer_to(request)));
-  EXPECT_EQ(table.replica->decided_state().level(), 2u);
-}
-
-TEST_F(StoreRules, KV17OnlyALevelAboveTheFloorWaitsForTheMembers) {
-  table.floor_level = state::login_revocations_level;
+// No member has announced its level here.
+TEST_F(StoreRules, KV17ALeaderRaisesTheLevelToTheFloorAtOnceAndOnlyOnce) {
+  EXPECT_EQ(table.replica->decided_state().level(), state::floor_level);
+  const Index last = table.replica->last();
   table.restart();
   table.make_leader({n1, n2});
+  EXPECT_EQ(table.replica->last(), last + 1);
+}
+
+// A member that was dead for long once kept every program from appending.
+TEST_F(StoreRules, KV17AnOwnerWaitsForNoMember) {
+  const RequestId request =
+      table.ask([](Replica& replica, RequestId id) { replica.register_producer(id, "billing"); });
   settle();
-  table.replica->on_remembered_levels({{n2, 1}});
-  run(command::Revoke{"sso:ann", {"0a"}});
+  const ProducerId producer = std::get<RegisterDone>(*table.answer_to(request)).producer;
+  EXPECT_TRUE(table.replica->decided_state().producers().knows(producer, ClientName("billing")));
+  EXPECT_FALSE(table.replica->decided_state().producers().knows(producer, ClientName("another")));
+}
+
+TEST_F(StoreRules, KV11AFeatureAboveTheFloorWaitsForTheLastOlderMember) {
+  tell_level(n1, state::floor_level + 1);
+  const auto unknown = std::get<Refused>(*table.answer_to(use_feature_above_floor()));
+  EXPECT_EQ(unknown.code, ErrorCode::version);
+  EXPECT_THAT(unknown.reason, testing::AllOf(HasSubstr("needs level 13"), HasSubstr("node 2"), HasSubstr("has not said yet")));
+  tell_level(n2, state::floor_level);
+  const auto older = std::get<Refused>(*table.answer_to(use_feature_above_floor()));
+  EXPECT_THAT(older.reason, HasSubstr("runs an older release"));
+  tell_level(n2, state::floor_level + 1);
+  use_feature_above_floor();
   settle();
-  EXPECT_EQ(table.replica->decided_state().level(), state::login_revocations_level);
-  const auto refused = std::get<Refused>(*table.answer_to(run(command::ConfigureGroup{"g", ""})));
-  EXPECT_EQ(refused.code, ErrorCode::version);
-  EXPECT_THAT(refused.reason,
-              testing::AllOf(HasSubstr("needs level 9"), HasSubstr("node 1"), HasSubstr("node 2")));
+  EXPECT_EQ(table.replica->decided_state().level(), state::floor_level + 1);
 }
 
 TEST_F(StoreRules, KV11AnAnnouncedLevelOutweighsRememberedOnesOfWhichTheHighestCounts) {
-  tell_level(n1, 2);
-  table.replica->on_remembered_levels({{n1, 8}, {n2, 7}, {n3, 1}});
-  table.replica->on_remembered_levels({{n2, 5}});
-  EXPECT_EQ(table.replica->levels(), (std::vector<MemberLevel>{{n1, 2}, {n2, 7}}));
-  tell_level(n2, 1);
-  EXPECT_EQ(table.refusal_of(run(command::End{session_id})), ErrorCode::version);
-}
-
-TEST_F(StoreRules, KV11ReadersWaitForTheLastMemberWithoutThemAndKeysDoNot) {
-  const command::CommitOffsets setting{"billing", {{messages_part, 7}}};
-  tell_level(n1, 3);
-  tell_level(n2, 2);
-  EXPECT_EQ(std::get<Refused>(*table.answer_to(run(setting))).code, ErrorCode::version);
-  sequence = 0;
-  run(command::End{session_id});
-  settle();
-  EXPECT_EQ(table.replica->decided_state().level(), 2u);
-  tell_level(n2, 3);
-  run(setting);
-  settle();
-  EXPECT_EQ(table.replica->decided_state().level(), 3u);
-  EXPECT_EQ(table.replica->store().readers().offset_count(), 1u);
-}
-
-TEST_F(StoreRules, LI10ALoginsRevocationWaitsForTheLastOlderMemberAndATokensDoesNot) {
-  const command::Revoke revocation{"sso:ann", {"0a"}};
-  tell_level(n1, state::login_revocations_level);
-  tell_level(n2, state::login_revocations_level - 1);
-  for (const auto& command : {revocation, command::Revoke{"sso:ann", {}, false, true}}) {
-    const auto refused = std::get<Refused>(*table.answer_to(run(command)));
-    EXPECT_EQ(refused.code, ErrorCode::version);
-    EXPECT_THAT(refused.reason, testing::AllOf(HasSubstr("needs level 8"), HasSubstr("node 2")));
-  }
-  tell_level(n2, state::login_revocations_level);
-  sequence = 0;
-  run(command::Revoke{"billing", {"0a"}});
-  settle();
-  EXPECT_EQ(table.replica->decided_state().level(), state::store_level);
-  run(revocation);
-  settle();
-  EXPECT_EQ(table.replica->decided_state().level(), state::login_revocations_level);
-  EXPECT_EQ(table.replica->store().revoked().names()->size(), 2U);
+  tell_level(n1, 13);
+  table.replica->on_remembered_levels({{n1, 18}, {n2, 17}, {n3, 1}});
+  table.replica->on_remembered_levels({{n2, 15}});
+  EXPECT_EQ(table.replica->levels(), (std::vector<MemberLevel>{{n1, 13}, {n2, 17}}));
+  tell_level(n2, state::floor_level);
+  EXPECT_EQ(table.refusal_of(use_feature_above_floor()), ErrorCode::version);
 }
 
 TEST_F(StoreRules, SE4ARenewalIsAnsweredWhenAMajorityHasConfirmedTheLeader) {
-  tell_level(n1, 2);
-  tell_level(n2, 2);
   Session session;
   session.id = session_id;
   session.ttl_ms = 1'000;
@@ -158,8 +126,6 @@ TEST_F(StoreRules, SE4ARenewalIsAnsweredWhenAMajorityHasConfirmedTheLeader) {
 
 // A round in which the majority returns vouches for time, although clients could renew only at its end.
 TEST_F(StoreRules, SE2ARoundCountsOnlyFromTheReturnOfTheMajority) {
-  tell_level(n1, 2);
-  tell_level(n2, 2);
   Session session;
   session.id = session_id;
   session.ttl_ms = 200;
@@ -187,8 +153,6 @@ TEST_F(StoreRules, SE2ARoundCountsOnlyFromTheReturnOfTheMajority) {
 }
 
 TEST_F(StoreRules, CA11ALongGroupKeepsItsBufferInAnEntryOfItsOwn) {
-  tell_level(n1, 2);
-  tell_level(n2, 2);
   const std::string value(300 * 1024, 'v');
   const Bytes put =
       Bytes::of(encoded(command::Transaction{{command::Put{.key = "k", .value = value, .always = true}}}));

@@ -35,7 +35,7 @@ Table::Table(NodeId self, std::uint64_t voters, std::uint64_t learners, state::P
 Options Table::options() const {
   Options options;
   options.self = self_;
-  options.floor_level = floor_level;
+  options.raises_to_floor = raises_to_floor;
   options.serves_strangers = serves_strangers;
   return options;
 }

@@ -42,7 +42,8 @@ class Table {
     take();
   }
   void restart();  // from what was synced
-  std::uint32_t floor_level = 1;
+  // From the next restart on, a leader raises the level. Until then it appends only its noop, which keeps indexes simple.
+  bool raises_to_floor = false;
   bool serves_strangers = false;  // since the last restart
   bool holds_decoding = false;
   void decode();  // what was held

@@ -53,7 +53,7 @@ TEST_F(TopicChangesTest, ARepeatedRequestLeavesALaterLogOfTheSameNameAlone) {
   EXPECT_EQ(refusal_of({.action = Action::trim, .log = "orders", .id = TopicId{6}}), ErrorCode::no_log);
 }
 
-TEST_F(TopicChangesTest, TheTopicMessagesTakesARetentionAndTrimsAtLevel5ButNeverCompacts) {
+TEST_F(TopicChangesTest, TheTopicMessagesTakesARetentionAndTrimsButNeverCompacts) {
   const ChangeTopicRequest retain{.action = Action::set, .log = "messages", .retain_ms = 9};
   const ChangeTopicRequest trim{.action = Action::trim, .log = "messages", .id = messages_log, .firsts = {1}};
   const ChangeTopicRequest compact{
@@ -63,10 +63,6 @@ TEST_F(TopicChangesTest, TheTopicMessagesTakesARetentionAndTrimsAtLevel5ButNever
   EXPECT_EQ(refusal_of(compact), ErrorCode::bad_packet);
   EXPECT_EQ(refusal_of({.action = Action::remove, .log = "messages", .id = messages_log}),
             ErrorCode::bad_packet);
-  for (const auto& change : {retain, trim, compact, {.config_edits = "retention.bytes=1\n"}})
-    EXPECT_EQ(level_for(change), 5u);
-  EXPECT_EQ(level_for({.config_edits = "cleanup.policy=delete\nretention.bytes=-1\n"}), 4u);
-  EXPECT_EQ(level_for({.action = Action::trim, .log = "orders"}), 3u);
 }
 
 TEST_F(TopicChangesTest, NoLogIsMadeBeyondTheLimits) {

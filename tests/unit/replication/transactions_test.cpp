@@ -40,13 +40,14 @@ class Transactions : public testing::Test {
   std::uint64_t requests = 1'000;
 
   Transactions() {
+    table.raises_to_floor = true;
+    table.restart();
     lead();
     change({.action = ChangeTopicRequest::Action::make, .log = "orders", .parts = 3});
   }
 
   void lead() {
     table.make_leader({n2});
-    for (const NodeId member : {n2, n3}) table.replica->on_level(member, state::newest_level);
     decide();
   }
 
@@ -474,23 +475,6 @@ TEST_F(Transactions, APartOfABatchIsNoRetryEvenInTheFirstTransactionOfAnEpoch) {
   EXPECT_EQ(std::get<Refused>(produce(client, p0, 1)).code, ErrorCode::sequence_gap);
 }
 
-TEST_F(Transactions, BelowItsLevelTheLogHasNoChecksum) {
-  table.replica->on_level(n3, state::batch_checksums_level - 1);
-  Client client = start("a", 2);
-  client.checksum = 1;
-  Client other = client;
-  other.checksum = 2;
-  write(client, p0);
-  EXPECT_EQ(std::get<Batch>(last_entry->content).groups.at(0).checksum, 0U);
-  EXPECT_FALSE(follower.has_batch_checksums());
-  table.restart();
-  lead();
-  EXPECT_EQ(write(other, p0, 1), 1U);
-  EXPECT_TRUE(follower.has_batch_checksums());
-  EXPECT_EQ(write(client, p0), 0U);
-  EXPECT_EQ(std::get<TransactionDone>(produce(client, p0, 1)).status, reused_sequence);
-}
-
 // librdkafka aborts a transaction whose AddPartitionsToTxn was lost, and an invalid state was fatal for it.
 TEST_F(Transactions, AnAbortOfNothingLeadsToANewEpochThatFencesTheLostRequest) {
   Client client = start("a", 1);
@@ -512,17 +496,12 @@ TEST_F(Transactions, TheOffsetThatWasSentLastWinsInEitherOrderOfCommits) {
   }
 }
 
-TEST_F(Transactions, TheyNoteTheirTokenOnlyOnceEveryMemberUnderstandsThat) {
-  for (const std::uint32_t level : {state::transactions_level, state::transaction_details_level}) {
-    table.replica->on_level(n3, level);
-    Client client = start("a", 2);
-    client.bearer = "mark name";
-    write(client, p0);
-    EXPECT_TRUE(stages(staging(client, 1)));
-    EXPECT_EQ(follower.level(), level);
-    EXPECT_EQ(follower.transactions().find_open(client.producer.id)->bearer.empty(),
-              level == state::transactions_level);
-  }
+TEST_F(Transactions, TheyNoteTheirToken) {
+  Client client = start("a", 2);
+  client.bearer = "mark name";
+  write(client, p0);
+  EXPECT_TRUE(stages(staging(client, 1)));
+  EXPECT_EQ(follower.transactions().find_open(client.producer.id)->bearer, "mark name");
 }
 
 TEST_F(Transactions, TheEmptyRangesOfTrimsJoinAndOutlastTheNextMessage) {

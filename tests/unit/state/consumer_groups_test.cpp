@@ -170,7 +170,7 @@ TEST(Readers, ACommandIsLargeIfItMayMakeReadersGo) {
   EXPECT_FALSE(is_small(command::ForgetPartitions{{one}}));
 }
 
-TEST(Readers, TheirCommandsAreToldFromOthersByTheirHeaders) {
+TEST(Readers, TheirCommandsAreReadAsTheyWereWritten) {
   const std::vector<Command> commands = {put("key", "\7\7\7"),
                                          command::Revoke{"name", {}},
                                          CommitOffsets{"r", {{one, 1, "note"}}, true, {1, 2}},
@@ -179,10 +179,7 @@ TEST(Readers, TheirCommandsAreToldFromOthersByTheirHeaders) {
                                          assignment("g", 3, 2),
                                          command::ForgetPartitions{{one}}};
   std::string bytes;
-  for (std::size_t i = 0; i < commands.size(); ++i) {
-    command::write(bytes, commands[i]);
-    EXPECT_EQ(command::has_one_for_readers(std::as_bytes(std::span(bytes))), i >= 2) << i;
-  }
+  for (const Command& command : commands) command::write(bytes, command);
   EXPECT_EQ(command::read(std::as_bytes(std::span(bytes)), 7), commands);
 }
 

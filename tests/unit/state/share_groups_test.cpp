@@ -86,27 +86,6 @@ TEST(ShareGroups, ConfigsAreEvictedLikeOffsets) {
   EXPECT_EQ(groups.configs_of("g1"), "");
 }
 
-TEST(ShareGroups, OnlyTheirCommandsNeedTheirLevel) {
-  const auto level_of = [](const command::Command& command) {
-    std::string bytes;
-    command::write(bytes, command);
-    return state::level_for_commands(Bytes::of(bytes), 1);
-  };
-  EXPECT_EQ(level_of(CommitOffsets{"g", {{one, 1}}, true, {4, 4}}), state::logs_level);
-  EXPECT_EQ(level_of(CommitOffsets{"g", {}, true, as_share}), state::share_groups_level);
-  EXPECT_EQ(level_of(command::DeleteOffsets{"g", {}, as_share}), state::share_groups_level);
-  EXPECT_EQ(level_of(command::StoreAssignment{"g", as_share}), state::share_groups_level);
-  EXPECT_EQ(level_of(ConfigureGroup{"g", ""}), state::share_groups_level);
-  EXPECT_EQ(level_of(ConfigureGroup{"g", "share.delivery.count.limit=3\n"}), state::share_groups_level);
-  for (const std::string name : {"share.retry.backoff.ms", "share.retry.backoff.max.ms",
-                                 "share.worker.max.record.locks", "share.delivery.delay.ms"}) {
-    EXPECT_EQ(level_of(ConfigureGroup{"g", name + "=1\n"}), state::jobs_level);
-    EXPECT_EQ(level_of(ConfigureGroup{"g", name + "\n"}), state::share_groups_level);
-  }
-  EXPECT_EQ(level_of(ConfigureGroup{"g", "share.window.mode=unfinished\n"}), state::sparse_windows_level);
-  EXPECT_EQ(level_of(ConfigureGroup{"g", "share.window.mode\n"}), state::share_groups_level);
-}
-
 TEST(ShareGroups, OnlyAWindowOfOver4000OffsetsHasLongRuns) {
   EXPECT_EQ((ShareWindow{{}, {{{}, 1}, {{done}, 3'999}}}).encode().front(), 1);
   const ShareWindow window{{}, {{{}, 1}, {{done}, 0x010203}, {{unfinished, 1}, 1}, {{done}, 8}}};

@@ -173,6 +173,7 @@ TEST_F(StateEncodingTest, WhateverIsReadIsWrittenTheSameWay) {
 
 // A node of level 9 replays a log of level 10 and writes checkpoints of it, which must open after the next upgrade.
 TEST_F(StateEncodingTest, TheLevelOfJobsChangesOnlyTheNumberOfTheLevel) {
+  constexpr std::uint32_t jobs_level = 10;
   const auto encoded_at = [&](std::uint32_t level) {
     State state = sample();
     apply(state, RaiseLevel{level});

@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "state/state_encoding.hpp"
+
 namespace bellwether::state::state_machine_test {
 namespace {
 
@@ -23,6 +25,36 @@ struct Applied {
 
 Group group(ProducerId producer, Sequence sequence, std::uint32_t count) {
   return {.producer = producer, .sequence = sequence, .count = count, .bytes = 4 * count};  // empty messages
+}
+
+// A lone node gives way to another cluster only while this holds, and a restart must not change the verdict (F8).
+TEST(State, IsUnusedUntilAClientLeavesATraceWhateverItsLevel) {
+  const auto is_unused_after = [](const std::function<void(Applied&)>& history) {
+    Applied applied;
+    applied.apply(InitCluster{.cluster = "c", .token = "t", .address = "a:1", .priority = 0});
+    applied.apply(Noop{});
+    applied.apply(RaiseLevel{floor_level});
+    history(applied);
+    const std::string bytes = encode(applied.state);
+    const State decoded = decode_state(std::as_bytes(std::span(bytes))).value();
+    EXPECT_EQ(decoded.is_unused(), applied.state.is_unused());
+    EXPECT_EQ(decoded.store().is_unused(), applied.state.store().is_unused());
+    return decoded.is_unused() && decoded.store().is_unused();
+  };
+  EXPECT_TRUE(is_unused_after([](Applied& one) { one.apply(Noop{}); }));
+  EXPECT_TRUE(is_unused_after([](Applied& one) { one.apply(RegisterProducer{}); }));
+  EXPECT_FALSE(is_unused_after([](Applied& one) { one.apply(RegisterProducer{"billing"}); }));
+  EXPECT_FALSE(is_unused_after([](Applied& one) { one.apply_batch({group(no_producer, 0, 1)}); }));
+  EXPECT_FALSE(is_unused_after([](Applied& one) { one.apply(SetLog{"messages", 1, 9}); }));
+  EXPECT_FALSE(is_unused_after([](Applied& one) {
+    one.apply(SetLog{"gone"});
+    one.apply(RemoveLog{one.state.logs().find("gone")->id});
+  }));
+  EXPECT_FALSE(is_unused_after([](Applied& one) {
+    std::string bytes;
+    command::write(bytes, command::Transaction());
+    one.apply(Commands{{{CallerId{5}, 1, 1, static_cast<std::uint32_t>(bytes.size())}}}, {Bytes::of(bytes)});
+  }));
 }
 
 TEST(State, OffsetsCountMessagesAndOtherEntriesHaveNone) {

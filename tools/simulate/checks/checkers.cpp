@@ -141,11 +141,11 @@ void Checkers::check_room(const Machine& machine, Index index, const Entry& entr
 // KV11: an older release stops at such an entry, whenever it gets it.
 void Checkers::check_level(const Machine& machine, Index index, const Entry& entry) const {
   const auto* raise = std::get_if<RaiseLevel>(&entry.content);
-  if (raise == nullptr && !std::holds_alternative<Commands>(entry.content)) return;
-  const std::uint32_t level = raise == nullptr ? state::store_level : raise->level;
+  if (raise == nullptr) return;
+  const std::uint32_t level = raise->level;
   if (machine.level < level)
     fail(machine, "KV11: an older release gets what it does not understand" + at(index));
-  if (raise == nullptr || !machine.leads || entry.ballot != *machine.leads) return;
+  if (!machine.leads || entry.ballot != *machine.leads) return;
   for (const auto& [id, member] : machine.replica->tail_state().members().all()) {
     const auto found = machines_.find(id);
     if (found != machines_.end() && found->second.level < level)

@@ -42,14 +42,8 @@ void StoreChecks::on_entry(Index index, Ballot previous, const Entry& entry) {
   const auto* batch = std::get_if<Batch>(&entry.content);
   const bool has_operations = batch != nullptr && !batch->operations.empty();
   if (raise == nullptr && !is_reset && !has_commands && !has_operations) return;
-  if (has_commands && before->level < state::store_level)
+  if ((has_commands || has_operations) && before->level < state::floor_level)
     throw Violation("KV11: commands stand in the log before its level is raised" + at(index));
-  if (has_commands && before->level < state::logs_level &&
-      command::has_one_for_readers(commands_of(entry).span()))
-    throw Violation("KV11: a command for readers stands in the log before its level is raised" + at(index));
-  if (has_commands && before->level < state::login_revocations_level &&
-      command::has_one_for_logins(commands_of(entry).span()))
-    throw Violation("KV11: a login's revocation stands in the log before its level is raised" + at(index));
   auto next = std::make_shared<Version>(*before);
   next->sum.reset();
   next->results.clear();

@@ -24,7 +24,7 @@ Shape of_life(Shape shape, const Life& life) {
   // In one life of two some entries are large: those with three changes, or with ten.
   shape.small_entry.records =
       store.one_of<std::uint64_t>({11, 40, shape.small_entry.records, shape.small_entry.records});
-  shape.history.raises_level = store.chance(0.25);
+  shape.begins_with_floor_release = store.chance(0.25);
   return shape;
 }
 
@@ -43,6 +43,7 @@ Theatre::Theatre(const Life& life, Shape shape, std::uint64_t plan_seed)
       plan_(std::make_shared<Plan>()) {
   begin();
   use_store(Random(plan_seed + 3));
+  if (cluster.shape.begins_with_floor_release) plan_upgrades(Random(plan_seed + 7));
 }
 
 Theatre::Theatre(Theatre& former, NodeId survivor, std::uint64_t plan_seed)
@@ -87,19 +88,17 @@ void Theatre::use_store(Random choices) {
   store_clients.add_reader(10.0);
   // Two callers overtake each other, so that some of their places are behind.
   for (int i = 0; i < 2 && callers == 1; ++i) place_clients.add_caller(period);
-  if (!choices.chance(0.25)) return;
-  for (const NodeId id : cluster.ids()) {  // an older release to begin with
-    if (choices.chance(0.5)) continue;
-    const Machine& machine = cluster.machine(id);
-    // A recovered cluster goes on with a log that no older release can read.
-    if (machine.is_running() && machine.replica->tail_state().has_store()) continue;
-    cluster.machine(id).level = choices.one_of({state::store_level - 1, state::store_level});
-    // An older leader does not raise the level for the history. A replica gets that option only at its start.
-    if (cluster.shape.history.raises_level && machine.is_running()) {
-      cluster.crash(id);
-      cluster.start(id);
-    }
+}
+
+// A feature above the floor is asked for before, during and after the upgrades (KV11).
+void Theatre::plan_upgrades(Random choices) {
+  for (const NodeId id : cluster.ids()) {
     after(choices.between(5, 200), [this, id] { upgrade(id); });
+    for (int i = 0; i < 3; ++i) {
+      after(choices.between(5, 300), [this, id] {
+        if (cluster.machine(id).level == level_above_floor) cluster.ask(id, level_question(level_above_floor));
+      });
+    }
   }
 }
 
@@ -108,7 +107,7 @@ void Theatre::upgrade(NodeId id) {
   Machine& machine = cluster.machine(id);
   const bool is_running = machine.is_running();
   cluster.crash(id);
-  machine.level = state::newest_level;
+  machine.level = level_above_floor;
   if (is_running) after(3, [this, id] { cluster.start(id); });
 }
 
@@ -352,6 +351,7 @@ void Theatre::remove_at(NodeId leader, NodeId member) {
   if (!happens(Fault::leave)) return;
   Question question;
   question.what = "remove a member";
+  question.suits_level_1 = true;
   question.is_removal = true;
   question.ask = [member](Replica& replica, RequestId request) { replica.remove(request, member); };
   question.hear = [](const replication::Answer&) {};
@@ -362,6 +362,7 @@ void Theatre::move_leader(NodeId leader, NodeId target) {
   if (!happens(Fault::hand_over)) return;
   Question question;
   question.what = "hand over";
+  question.suits_level_1 = true;
   question.ask = [target](Replica& replica, RequestId request) { replica.move_leader(request, target); };
   question.hear = [](const replication::Answer&) {};
   cluster.ask(leader, std::move(question));

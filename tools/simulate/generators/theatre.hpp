@@ -107,6 +107,7 @@ class Theatre {
   void watch_answers();
   void compact_now_and_then(double pause_units);
   void use_store(Random choices);
+  void plan_upgrades(Random choices);
   void upgrade(NodeId id);
 
   Random compactions_;  // apart from the plan: each life has the other faults that it would have without them

@@ -33,6 +33,8 @@ void what_a_failed_sync_left_in_memory_counts_for_nothing(const Life& life) {
 void a_base_that_cannot_be_read_is_replaced(const Life& life) {
   Shape shape = shape_of(life, 3);
   shape.segment_bytes = 16384;
+  // With an archive only the cleaner moves the base, which retention.cpp covers.
+  shape.begins_with_floor_release = true;
   Stage stage(shape, false);
   Cluster& cluster = stage.cluster;
   const NodeId leader = stage.steady_leader();

@@ -143,7 +143,6 @@ void a_full_disk_refuses_only_messages(const Life& life) {
   SharedStage stage(shape);
   Cluster& cluster = stage.cluster;
   stage.expect(is_stored(stage.produce()), "the topic is created");
-  cluster.step(stage.leader, &replication::Replica::enable_retention);
   for (const NodeId id : cluster.ids())
     cluster.machine(id).bytes->leave_free((11 + cluster.random.below(4)) * shape.segment_bytes);
   if (life.seed % 2 == 0) cluster.crash(stage.other_than(stage.leader));

@@ -25,7 +25,6 @@ class SlowStage : public SessionStage {
   explicit SlowStage(const Shape& shape) : SessionStage(shape), leader(steady_leader()) {
     const double units_of_run = static_cast<double>(rounds(large_run_rounds)) / static_cast<double>(units(1));
     cluster.large_run_time = {units_of_run, units_of_run};
-    // The first command raises the level of the log.
     answer_to(leader, [&](auto hear) { return questions().run(puts({"first"}), std::move(hear)); });
   }
 

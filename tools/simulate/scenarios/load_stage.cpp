@@ -53,7 +53,6 @@ LoadStage::LoadStage(const Life& life, std::uint64_t voters, std::uint64_t link_
     : SessionStage(scaled_shape(life, voters), false) {
   cluster.sync_time = {0.3, 0.6};
   steady_leader();
-  // The first put raises the level, which needs all members.
   put(rounds(3));
   for (const NodeId id : cluster.ids()) set_link(id, link_rate);
 }

@@ -207,6 +207,7 @@ void a_token_joins_once_however_often_it_asks(const Life& life) {
   stage.steady_leader();
   std::set<NodeId> given;
   Join join;
+  join.level = level_above_floor;
   join.token = "the same";
   join.address = "elsewhere:7000";
   const auto ask_all = [&] {

@@ -388,7 +388,6 @@ void a_purge_erases_trimmed_messages_and_nothing_else(const Life& life) {
   };
   stage.expect(has_secret(stage.follower), "the files have the messages");
   stage.load.trim("secret", 0);
-  cluster.step(stage.leader, &replication::Replica::enable_retention);
   cluster.run_for(rounds(3));
   for (const NodeId id : cluster.ids()) {
     cluster.archives().purge(cluster.machine(id));

@@ -42,6 +42,7 @@ std::vector<Scenario> rule_scenarios();
 std::vector<Scenario> session_scenarios();
 std::vector<Scenario> share_scenarios();
 std::vector<Scenario> large_command_scenarios();
+std::vector<Scenario> level_scenarios();
 std::vector<Scenario> named_log_scenarios();
 std::vector<Scenario> snapshot_scenarios();
 std::vector<Scenario> store_scenarios();

@@ -34,7 +34,7 @@ Shape shape_with_limits(const Life& life, std::uint64_t voters, std::vector<Pref
 struct ShareStage : Stage {
   explicit ShareStage(const Life& life, std::uint64_t voters = 3, std::vector<PrefixLimit> limits = {})
       : Stage(shape_with_limits(life, voters, std::move(limits)), false) {
-    change({.action = ChangeTopicRequest::Action::prepare});
+    steady_leader();
     survey();
   }
 
@@ -85,9 +85,7 @@ struct ShareStage : Stage {
     return answer_to(std::move(question));
   }
   void change(const ChangeTopicRequest& request) {
-    Question question = change_topic_question(cluster, request, {});
-    if (request.action == ChangeTopicRequest::Action::prepare) question.check = {};
-    expect(!refusal(answer_to(std::move(question))), "the topic is changed");
+    expect(!refusal(answer_to(change_topic_question(cluster, request, {}))), "the topic is changed");
   }
   void create(const std::string& topic, const std::string& configs = {}) {
     change({.action = ChangeTopicRequest::Action::make, .log = topic, .config_edits = configs});

@@ -81,43 +81,6 @@ void a_deposed_leader_denies_no_log_and_finds_no_gap(const Life& life) {
   stage.wait_until([&] { return *answers == 2; }, 20, "the former leader answers");
 }
 
-// KV11.
-void named_logs_wait_until_all_members_know_them(const Life& life) {
-  Shape shape = shape_of(life, 3);
-  shape.priorities = {{NodeId{1}, 5}, {NodeId{2}, 1}, {NodeId{3}, 0}};
-  Stage stage(shape);
-  const NodeId older{3};
-  stage.cluster.machine(older).level = state::store_level;
-  const NodeId leader = stage.steady_leader(12);
-  stage.expect_leader(NodeId{1});
-  stage.expect(refusal(make_topic(stage, leader, "a")) == ErrorCode::version,
-               "no log is made beside an older release");
-  stage.cluster.crash(older);
-  stage.cluster.machine(older).level = state::logs_level;
-  stage.cluster.start(older);
-  stage.cluster.run_for(rounds(2));
-  make_topic(stage, leader, "a");
-  stage.expect(is_stored(send_batch(stage, leader, 0, stage.cluster.next_tag())),
-               "the upgraded cluster stores a batch");
-
-  const ChangeTopicRequest change{
-      .action = ChangeTopicRequest::Action::set, .log = "a", .config_edits = "b=c\n"};
-  const auto configure = [&] {
-    return answer_of_topics(stage, leader, [&](Hear hear) {
-      return change_topic_question(stage.cluster, change, std::move(hear));
-    });
-  };
-  stage.expect(refusal(configure()) == ErrorCode::version,
-               "no config is stored beside a release without them");
-  stage.cluster.crash(older);
-  stage.cluster.machine(older).level = state::configs_level;
-  stage.cluster.start(older);
-  stage.cluster.run_for(rounds(2));
-  configure();
-  const state::Topic& topic = *stage.replica(leader).decided_state().logs().find("a");
-  stage.expect(topic.configs == "b=c\n" && topic.origin == 0, "the topic gets its config, and keeps its id");
-}
-
 }  // namespace
 
 std::vector<Scenario> named_log_scenarios() {
@@ -126,8 +89,6 @@ std::vector<Scenario> named_log_scenarios() {
        a_batch_that_is_repeated_after_a_failover_is_stored_once},
       {"deposed-leader-of-logs", "", "a deposed leader denies no log and finds no gap",
        a_deposed_leader_denies_no_log_and_finds_no_gap},
-      {"release-without-logs", "", "named logs are refused until every member knows them",
-       named_logs_wait_until_all_members_know_them},
   };
 }
 

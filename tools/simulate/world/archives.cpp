@@ -99,12 +99,7 @@ storage::CleanerEvents Archives::events_of(Machine& machine) {
       maybe_read(machine, 0.5);
     });
   };
-  events.on_report = [this, &machine](const auto& report) {
-    if (!report->has_dead_segment || machine.replica->keeps_archive() ||
-        machine.level < state::retention_level)
-      return;
-    later(machine, 3, [this, &machine] { cluster_.step(machine.id, &Replica::enable_retention); });
-  };
+  events.on_report = [](const auto& /*report*/) {};
   events.on_purge = [this, &machine](const storage::PurgeProgress& progress) {
     if (progress.is_done) processes_[machine.id].purged = progress.index;
     if (progress.needs_checkpoint) later(machine, 3, [this, &machine] { cluster_.checkpoint(machine.id); });
@@ -129,7 +124,7 @@ void Archives::tell_cleaner(Machine& machine) {
   machine.bytes->threads()->on_view(std::move(view));
 }
 
-// Unless the shape has retentions, only a topic starts the cleaner, so that clusters without archives stay covered.
+// Below the floor, only a shape with retentions starts the cleaner.
 void Archives::look(Machine& machine) {
   later(machine, 20, [this, &machine] { look(machine); });
   const Replica& replica = *machine.replica;
@@ -140,8 +135,6 @@ void Archives::look(Machine& machine) {
   tell_cleaner(machine);
   maybe_read(machine, 0.1);
   work_soon(machine);
-  if (replica.keeps_archive() && !replica.tail_state().has_retention())
-    cluster_.step(machine.id, &Replica::enable_retention);
   if (const Index due = machine.bytes->base_due(); due > 0) cluster_.compact(machine.id, due);
 }
 

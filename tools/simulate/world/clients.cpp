@@ -34,6 +34,7 @@ Question append_question(ProducerId producer, Sequence sequence, Tag tag, std::u
                     .checksum = digest};
   Question question;
   question.what = "append";
+  question.suits_level_1 = digest == 0;
   question.tag = tag;
   question.append.producer = producer;
   question.append.sequence = sequence;
@@ -115,6 +116,7 @@ void Clients::register_at(Producer& producer) {
   producer.registering = cluster_.now();
   Question question;
   question.what = "register a producer";
+  question.suits_level_1 = true;
   question.ask = [](Replica& replica, RequestId request) { replica.register_producer(request); };
   question.hear = [this, &producer](const Answer& answer) {
     producer.registering.reset();
@@ -219,10 +221,8 @@ void Clients::act(KeyedClient& client) {
 
 void Clients::send(KeyedClient& client, KeyedAppend& append) {
   append.sent = cluster_.now();
-  // The first digest raises the level, so two thirds of the runs have none. An older release computes none either.
-  const auto is_current = [](const auto& one) { return one.second.level >= state::key_digests_level; };
-  const bool has_digest =
-      cluster_.shape.life.seed % 3 == 1 && std::ranges::all_of(cluster_.machines(), is_current);
+  // Digests need level 12, so two thirds of the runs have none.
+  const bool has_digest = cluster_.shape.life.seed % 3 == 1;
   Question question = append_question(no_producer, 0, append.tag, append.count, key_of(append.tag),
                                       has_digest ? digest_of(append.tag) : 0);
   question.hear = [this, &client, tag = append.tag](const Answer& answer) { hear(client, tag, answer); };
@@ -248,6 +248,7 @@ void Clients::add_reader(double period) {
 void Clients::read_at(NodeId at, std::optional<NodeId>& next) {
   Question question;
   question.what = "read";
+  question.suits_level_1 = true;
   question.floor = cluster_.checkers().read_floor();
   question.has_to_be_answered = false;
   question.ask = [this](Replica& replica, RequestId request) {
@@ -279,6 +280,7 @@ void Clients::run_errand(const std::shared_ptr<Errand>& errand) {
   choose_target(errand->target, 0.2);
   Question question;
   question.what = errand->what;
+  question.suits_level_1 = true;
   question.is_removal = errand->is_removal;
   question.ask = errand->ask;
   question.removes = errand->removes;
@@ -295,7 +297,7 @@ void Clients::join(std::uint32_t priority, std::string address, std::optional<No
                    bool stays_learner, std::function<void(NodeId)> on_joined) {
   const std::string token = cluster_.next_token();
   Join asked;
-  asked.level = state::newest_level;
+  asked.level = level_above_floor;
   asked.token = token;
   asked.address = address.empty() ? token + ":7000" : std::move(address);
   asked.priority = priority;

@@ -99,6 +99,7 @@ void Cluster::write_initial_log() {
     disk.make_durable(replication::PromiseRecord{ballot});
     disk.make_durable(replication::AppendRecord{.first = 1, .entries = log});
     disk.make_durable(replication::DecidedRecord{log.size()});
+    if (shape.begins_with_floor_release) machines_[NodeId{i}].level = state::floor_level;
     add_machine(NodeId{i}, priority(NodeId{i}), std::move(disk));
   }
 }
@@ -151,8 +152,7 @@ replication::Options Cluster::options_of(const Machine& machine) const {
   options.unsynced_bytes_max = shape.unsynced_bytes_max;
   options.snapshot_chunk_bytes = shape.snapshot_chunk_bytes;
   options.history = shape.history;
-  options.history.raises_level &= machine.level >= state::deletion_map_level;
-  options.floor_level = shape.floor_level;
+  options.raises_to_floor = machine.level > state::floor_level;
   options.small_entry = shape.small_entry;
   options.waiting_commands_bytes_max = shape.waiting_commands_bytes_max;
   options.store_bytes_max = shape.store_bytes_max;

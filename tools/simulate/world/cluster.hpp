@@ -61,8 +61,8 @@ struct Shape {
   std::uint64_t unsynced_bytes_max = std::uint64_t{64} << 20;
   std::size_t snapshot_chunk_bytes = 300;
   std::uint64_t evict_rounds = 0;
-  // The floor is lower than a real node's, so that the existing levels can stand for a future one (KV11).
-  std::uint32_t floor_level = 1;
+  // The first members run the floor's release, so the log stays at level 1 while it has only plain messages.
+  bool begins_with_floor_release = false;
   Ticks demote_after = rounds(300);
   double delay_min = 1;  // units
   double delay_max = 4;
@@ -109,7 +109,12 @@ struct Question {
   Index floor = 0;                 // read: what it must return at least
   bool has_to_be_answered = true;  // before long; a read is given up instead
   bool is_removal = false;         // may lack a majority of those that remain (G6)
+  // Otherwise a leader of the floor's release raises the level first.
+  bool suits_level_1 = false;
 };
+
+// Stands for the first use of a feature that needs this level.
+Question level_question(std::uint32_t level, std::function<void(const replication::Answer&)> hear = [](const replication::Answer&) {});
 
 enum class Happening { promised_another, configuration_appended, established };
 

@@ -32,7 +32,9 @@ node::OwnName name_of(const Machine& machine, const Identity& identity) {
 }  // namespace
 
 Hello Cluster::hello_from(NodeId id, NodeId to) const {
-  return node::hello_to(name_of(machines_.at(id), shape.identity), to);
+  Hello hello = node::hello_to(name_of(machines_.at(id), shape.identity), to);
+  hello.version_max = machines_.at(id).level;
+  return hello;
 }
 
 // The machine may have gone on to yet another cluster.

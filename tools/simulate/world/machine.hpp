@@ -18,6 +18,9 @@ namespace bellwether::simulation {
 
 class ByteDisk;
 
+// While no feature lies above the floor, the simulated release has one more level than the real one, so that raising it stays tested.
+constexpr std::uint32_t level_above_floor = std::max(state::newest_level, state::floor_level + 1);
+
 struct Machine {
   Machine();
   ~Machine();
@@ -27,7 +30,8 @@ struct Machine {
   double rate = 1.0;      // length of its heartbeat round, relative to the others'
   double slowness = 1.0;  // of its disk
   replication::Room room = replication::Room::enough;  // on it, as the process knows
-  std::uint32_t level = state::newest_level;           // which logs its release understands (KV11)
+  // The machine's release understands the logs up to this level (KV11). At the floor, the machine plays 0.4.0.
+  std::uint32_t level = level_above_floor;
   bool gone = false;                                   // for ever: never started again
   std::uint64_t wall_ahead_ms = 0;
   // A sync also takes the time to write its entries at this rate, unless it is 0.

@@ -252,8 +252,6 @@ void SessionClients::ask(Client& client, Question question) {
     std::vector<NodeId> all = cluster_.ids();
     client.target = leader != nullptr && random_.chance(0.7) ? leader->id : random_.pick(all);
   }
-  if (cluster_.machine(*client.target).level < state::store_level)
-    return client.target.reset();  // it has no store
   cluster_.ask(*client.target, std::move(question));
 }
 

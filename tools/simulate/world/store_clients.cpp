@@ -78,24 +78,16 @@ void StoreClients::add_reader(double period) {
   auto& target = readers_.emplace_back();
   every(period, [this, &target] {
     if (random_.chance(0.3)) target.reset();
-    if (!choose_target(target)) return;
+    choose_target(target);
     cluster_.ask(*target, store_read_question(cluster_, [this, &target](const Answer& answer) {
       if (const auto* refused = std::get_if<Refused>(&answer)) follow(target, *refused);
     }));
   });
 }
 
-// An older release knows none of these requests.
-bool StoreClients::is_known_to(NodeId id) const {
-  return cluster_.machine(id).level >= (subject_ == Subject::keys ? state::store_level : state::logs_level);
-}
-
-bool StoreClients::choose_target(std::optional<NodeId>& target) {
+void StoreClients::choose_target(std::optional<NodeId>& target) {
   if (!target || !cluster_.machine(*target).is_serving() || random_.chance(0.05))
     target = random_.pick(cluster_.ids());
-  if (is_known_to(*target)) return true;
-  target.reset();
-  return false;
 }
 
 void StoreClients::follow(std::optional<NodeId>& target, const Refused& refused) {
@@ -110,16 +102,6 @@ void StoreClients::follow(std::optional<NodeId>& target, const Refused& refused)
 void StoreClients::check_liveness() {
   if (!cluster_.checkers().store().is_in_use()) return;
   is_stopped_ = false;
-  // The first revocation of a login needs every member's level. A member that stays down may never have announced it (KV11).
-  for (const auto& [id, machine] : cluster_.machines()) {
-    if (!machine.is_serving() || machine.replica->decided_state().level() >= state::login_revocations_level)
-      continue;
-    for (const auto& [other, peer] : cluster_.machines()) {
-      if (!peer.is_running() && machine.replica->decided_state().members().has(other) &&
-          machine.replica->level_of(other) < state::login_revocations_level)
-        revokes_logins_ = false;
-    }
-  }
   add_caller(4.0);
   const Caller& fresh = callers_.back();
   if (!cluster_.run_until([&] { return fresh.numbering.last >= 1; }, rounds(30)))
@@ -130,7 +112,7 @@ void StoreClients::check_liveness() {
 // ---- callers
 
 void StoreClients::act(Caller& caller) {
-  if (!choose_target(caller.target)) return;
+  choose_target(caller.target);
   if (caller.under_way && random_.chance(0.02)) {  // it gives up: nobody knows what became of the group
     caller.attempts->give_up();
     caller.under_way.reset();
@@ -148,11 +130,6 @@ void StoreClients::act(Caller& caller) {
 }
 
 void StoreClients::send(Caller& caller, NodeId to) {
-  if (!is_known_to(to)) return;
-  // An older release cannot decode such a group.
-  if (cluster_.machine(to).level < state::login_revocations_level &&
-      command::has_one_for_logins(std::as_bytes(std::span(caller.under_way->commands))))
-    return;
   caller.sent = cluster_.now();
   // A caller sends further copies without waiting for this one, so its group is in doubt from here on.
   caller.attempts->on_silence({});
@@ -232,11 +209,11 @@ std::string StoreClients::next_command(NodeId seen_at) {
     command = command::Revoke{.name = names[random_.below(std::size(names))],
                               .secrets = {secrets[random_.below(std::size(secrets))]},
                               .drops_others = random_.chance(0.2)};
-  } else if (revokes_logins_ && cluster_.machine(seen_at).level >= state::login_revocations_level &&
+  } else if (revokes_logins_ &&
              random_.chance(0.05)) {
     command = next_login_revocation();
   } else if (cluster_.shape.life.seed % 5 == 1 && revokes_logins_ &&
-             cluster_.machine(seen_at).level >= state::revision_skips_level && random_.chance(0.02)) {
+             random_.chance(0.02)) {
     command = command::SkipRevisions{random_.below(revision_at(seen_at) + 100)};
   } else {
     command = next_transaction(seen_at, 0);

@@ -55,11 +55,10 @@ class StoreClients {
   };
 
   void every(double period, const std::function<void()>& action);
-  bool is_known_to(NodeId id) const;
   void act(Caller& caller);
   void send(Caller& caller, NodeId to);
   void hear(Caller& caller, const CommandGroup& group, const replication::Answer& answer);
-  bool choose_target(std::optional<NodeId>& target);
+  void choose_target(std::optional<NodeId>& target);
   void follow(std::optional<NodeId>& target, const replication::Refused& refused);
   GroupOfCommands next_group(const Caller& caller);
   std::string next_command(NodeId seen_at);
@@ -74,8 +73,7 @@ class StoreClients {
 
   Cluster& cluster_;
   const Subject subject_;
-  // A login's revocation raises the log to its level, so most runs have none, and keep testing the lower levels.
-  bool revokes_logins_;
+  const bool revokes_logins_;
   Random random_;  // apart from the cluster's
   std::deque<Caller> callers_;
   std::deque<std::string> values_;             // that the next command shows

@@ -111,7 +111,6 @@ std::string TopicClients::some_topic() { return random_.one_of<const char*>({"a"
 void TopicClients::ask(Question question) {
   if (!target_ || !cluster_.machine(*target_).is_serving() || random_.chance(0.05))
     target_ = random_.pick(cluster_.ids());
-  if (cluster_.machine(*target_).level < state::logs_level) return target_.reset();
   cluster_.ask(*target_, std::move(question));
 }
 

@@ -10,7 +10,7 @@ void TopicLoad::ask(Question question) {
   if (leaders.empty()) return;
   const NodeId leader = random_.pick(leaders);
   question.hear = [](const replication::Answer&) {};
-  if (cluster_.machine(leader).level >= state::retention_level) cluster_.ask(leader, std::move(question));
+  cluster_.ask(leader, std::move(question));
 }
 
 void TopicLoad::append(const std::string& topic, std::uint32_t messages) {

@@ -91,10 +91,8 @@ void TransactionClients::check_ends() {
 
 // ---- the steps of a client
 
-// Below this level, the log has no checksums (KA6).
 bool TransactionClients::may_reuse_sequences() const {
-  const Machine* leader = cluster_.settled_leader();
-  return has_checksums_ && leader != nullptr && leader->replica->decided_state().has_batch_checksums();
+  return has_checksums_ && cluster_.settled_leader() != nullptr;
 }
 
 // The first batch goes to a topic that is never deleted, so every commit shows. Returns false without that topic.
@@ -157,7 +155,7 @@ void TransactionClients::attempt(Client& client) {
     // A deposed leader is among the leaders until it notices.
     const auto leaders = cluster_.leaders();
     const Machine& machine = cluster_.machine(random_.pick(leaders.empty() ? cluster_.ids() : leaders));
-    if (!machine.is_running() || machine.level < state::transactions_level) return retry(client);
+    if (!machine.is_running()) return retry(client);
     client.connection = std::make_shared<Connection>(Connection{machine.id, machine.replica->decided()});
   }
   cluster_.after(units(request_timeout_units), [this, &client, number = client.attempt] {

@@ -80,7 +80,7 @@ class TransactionClients {
   TopicLoad topics_{cluster_, random_.next()};
   const double late_share_ = random_.one_of({0.02, 0.1, 0.2});
   const Ticks timeout_;
-  // Without checksums the log stays at the levels of older releases.
+  // The batches that older releases have stored have no checksums (KA6).
   const bool has_checksums_;
   Intents intents_;
   TransactionChecks checks_{cluster_, intents_, timeout_};

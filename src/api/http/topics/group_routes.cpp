@@ -92,8 +92,7 @@ void with_confirmed_groups(const TopicCall::Ptr& call,
     GroupsJson text(
         call->topics(), *call->service().logs(), call->grant(), service::assigned_topics_at(call->service()),
         service::lock_counts_at(call->service(), groups), service::queue_ages_at(call->service()));
-    const auto source =
-        call->service().logs()->allows_share_groups() ? call->service().group_members() : nullptr;
+    const auto source = call->service().group_members();
     text.add_queue_facts(groups, source ? source->http_workers() : std::nullopt);
     done(groups, std::move(text));
   });
@@ -316,11 +315,7 @@ void commit_window(const TopicCall::Ptr& call, const Moving& moving) {
                                "the window reaches beyond the end of partition " + moving.partition_name(0),
                                "append the messages first"));
   }
-  if (length <= share_window_max || moving.move.is_dry_run) return commit_offsets(call, moving);
-  // A release below this level would read so long a window as an empty one.
-  call->service().logs()->change(
-      {.level = state::sparse_windows_level}, service::own_work,
-      call->then([moving](const TopicCall::Ptr& same) { commit_offsets(same, moving); }));
+  commit_offsets(call, moving);
 }
 
 void find_offsets_by_time(const TopicCall::Ptr& call, Moving moving) {
@@ -411,14 +406,14 @@ void find_offsets(const TopicCall::Ptr& call, Moving moving) {
                                     : commit_offsets(call, moving);
 }
 
-void begin_to_move_group(ReadOffsetReset read_reset, const TopicCall::Ptr& call) {
+void begin_to_move_group(const TopicCall::Ptr& call) {
   const auto group_name = group_to_change(call);
   if (!group_name) return;
   const auto topic = log_in_path(call->request());
   if (!topic) return call->refuse(topic.error());
   if (const auto why = service::refuse(call->grant(), service::OfTopic{access::Right::view, *topic}))
     return call->refuse(*why);
-  const auto reset = read_reset(call->request().body(), now_ms_at(call->service()));
+  const auto reset = read_offset_reset(call->request().body(), now_ms_at(call->service()));
   if (!reset) return call->refuse(reset.error());
   Moving moving{*group_name, *topic, *reset};
   if (moving.is_commit() && !reset->may_rewind)
@@ -475,16 +470,11 @@ void delete_group(const std::string& name, const TopicCall::Ptr& call) {
 void begin_to_remove_group(const TopicCall::Ptr& call) {
   const auto name = group_to_change(call);
   if (!name) return;
-  // A command for consumer groups raises the cluster's level, which a request for a nonexistent group must not do.
-  call->confirm([name = *name](const TopicCall::Ptr& same) {
-    if (!same->service().logs()->is_prepared()) return same->refuse(no_such_group(name));
-    with_groups(same, [same, name](const state::ConsumerGroups& groups) {
-      const state::ConsumerGroup* group = groups.find(name);
-      // The store refuses each of these deletions, and says why.
-      if (group == nullptr || group->members() > 0 || !may_see_details(*same, group))
-        return delete_group(name, same);
-      without_http_workers(same, name, group, std::bind_front(&delete_group, name));
-    });
+  with_groups(call, [call, name = *name](const state::ConsumerGroups& groups) {
+    const state::ConsumerGroup* group = groups.find(name);
+    // The store refuses each of these deletions, and says why.
+    if (group == nullptr || group->members() > 0 || !may_see_details(*call, group)) return delete_group(name, call);
+    without_http_workers(call, name, group, std::bind_front(&delete_group, name));
   });
 }
 
@@ -569,12 +559,8 @@ asio::awaitable<Response> configure_group(Request request, Manner& /*manner*/, E
   return TopicCall::serve(std::move(request), exchange, begin_to_configure_group);
 }
 
-asio::awaitable<Response> move_group(Request request, Exchange& exchange, ReadOffsetReset read_reset) {
-  return TopicCall::serve(std::move(request), exchange, std::bind_front(begin_to_move_group, read_reset));
-}
-
 asio::awaitable<Response> move_reader(Request request, Manner& /*manner*/, Exchange& exchange) {
-  return move_group(std::move(request), exchange, read_offset_reset);
+  return TopicCall::serve(std::move(request), exchange, begin_to_move_group);
 }
 
 asio::awaitable<Response> remove_reader(Request request, Manner& /*manner*/, Exchange& exchange) {

@@ -19,8 +19,4 @@ asio::awaitable<Response> move_reader(Request request, Manner& manner, Exchange&
 asio::awaitable<Response> remove_reader(Request request, Manner& manner, Exchange& exchange);
 asio::awaitable<Response> remove_group_offsets(Request request, Manner& manner, Exchange& exchange);
 
-using ReadOffsetReset = std::expected<OffsetReset, Refusal> (*)(std::string_view body, std::uint64_t now_ms);
-// Commits or resets the offsets of the group and the topic in the path, as `read_reset` finds them in the body.
-asio::awaitable<Response> move_group(Request request, Exchange& exchange, ReadOffsetReset read_reset);
-
 }  // namespace bellwether::http

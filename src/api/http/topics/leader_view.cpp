@@ -16,14 +16,14 @@
 namespace bellwether::http {
 namespace {
 
-// A leader of 0.3.0 ignores `permissions`, and shows everything. Its response lacks this header, and is not passed on.
+// A follower of 0.4.0 passes on the leader's response to a token only if it has this header.
 constexpr std::string_view permissions_applied_header = "Bellwether-Permissions-Applied";
 
 bool wants_leader_view(const Request& request, Exchange& exchange) {
   const std::string_view query = target_of(request).query;
   const service::TopicService* topics = exchange.service().logs();
   return has_flag(query, "leader") && !has_flag(query, "local") && !has_flag(query, "idle") &&
-         exchange.leader_queries() != nullptr && topics != nullptr && topics->allows_share_groups() &&
+         exchange.leader_queries() != nullptr && topics != nullptr &&
          !topics->leadership().is_here();
 }
 
@@ -51,8 +51,6 @@ asio::awaitable<std::optional<Response>> ask_leader_for_view(const Request* requ
   };
   co_await exchange->ask(std::move(question));
   if (!*found || (*found)->status != 200) co_return std::nullopt;
-  if (request->grant && transport::header_of(**found, permissions_applied_header).empty())
-    co_return std::nullopt;
   Response response{200, "application/json", std::move((*found)->body), {}};
   co_return response;
 }

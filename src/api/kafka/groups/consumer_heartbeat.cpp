@@ -58,8 +58,6 @@ class ConsumerHeartbeat : public std::enable_shared_from_this<ConsumerHeartbeat>
     if (auto refusal = check(coordinator, group_store); refusal.error_code != Code::none)
       return context_->respond(std::move(refusal));
     if (request_.is_join()) {
-      // The level comes first, or an operator might stop the classic members for consumers that still cannot join.
-      if (!topics_.allows_consumer_protocol()) return raise_level();
       const std::string why = why_join_waits(*context_, request_.group_id, GroupProtocol::consumer,
                                              request_.member, *coordinator, group_store);
       if (!why.empty()) return hold(why);
@@ -80,12 +78,6 @@ class ConsumerHeartbeat : public std::enable_shared_from_this<ConsumerHeartbeat>
   void hold(const std::string& why) {
     hold_join(context_, request_.group_id, why, [context = context_, why] {
       context->respond(ConsumerHeartbeatResponse{Code::coordinator_not_available, why});
-    });
-  }
-
-  void raise_level() {
-    topics_.prepare_consumer_protocol([self = shared_from_this()](const auto& reply) {
-      reply ? self->start() : self->hold(reply.error().message);
     });
   }
 

@@ -297,8 +297,8 @@ void CoordinatorRuntime::start_coordinator(std::uint32_t epoch) {
       .share_host = make_share_host(*this, service_, timer_.get_executor())};
   coordinator_ = std::make_shared<Coordinator>(epoch, std::move(environment));
   advanced_at_ = Clock::now();
-  // The workers of the previous leader need a moment to find this one (QU20).
-  if (service_.logs()->allows_jobs()) http_callers_.assume_calls(advanced_at_);
+  // The workers of the previous leader need a moment to find this one (QU20). The first leader has the epoch 0.
+  if (epoch > 0) http_callers_.assume_calls(advanced_at_);
   load_groups();
 }
 

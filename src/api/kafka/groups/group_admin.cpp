@@ -100,7 +100,7 @@ void list_groups(const RuntimePtr& runtime, const ContextPtr& context, ListGroup
     service::TopicService& topics = *context->service().logs();
     if (coordinator == nullptr) {
       const auto leadership = topics.leadership();
-      const bool is_healthy = leadership.leader != nobody && (!leadership.is_here() || !topics.is_prepared());
+      const bool is_healthy = leadership.leader != nobody && !leadership.is_here();
       return context->respond(ListGroupsResponse{is_healthy ? Code::none : Code::coordinator_not_available});
     }
     if (service::refuse(context->grant(), access::Right::monitor))

@@ -105,10 +105,6 @@ void find_coordinator(const ContextPtr& context, FindCoordinatorRequest decoded)
   with_leader(context, [context, request, respond = std::move(respond)](bool is_confirmed) {
     if (!is_confirmed) return respond({Code::coordinator_not_available, std::string(no_leader_text)});
     if (request->is_for_transactions()) return respond(leader_unless(*context, nullptr));
-    // Raising the level is a change, which a token that can only look must not cause.
-    if (!context->service().logs()->is_prepared() && service::refuse_change(context->grant(), {}))
-      return respond(
-          {Code::group_authorization_failed, "there are no groups yet, and the token cannot create one"});
     context->service().logs()->prepare([context, respond](const auto& response) {
       respond(leader_unless(*context, response ? nullptr : &response.error()));
     });

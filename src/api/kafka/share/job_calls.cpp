@@ -88,12 +88,8 @@ class JobCall final : public ShareCall {
 
   void at_coordinator(Coordinator* coordinator, const state::ConsumerGroups& group_store) {
     const Topics topics = find_topics();
-    if (coordinator == nullptr && topics_.leadership().is_here() && !topics_.is_prepared() && takes() &&
-        !topics.empty())
-      return raise_level();
-    if (coordinator == nullptr && topics_.is_prepared()) return fail(Code::not_leader_or_follower);
-    if (topics.empty()) return refuse_confirmed(refusal(ErrorCode::no_log, "there is no such topic"));
     if (coordinator == nullptr) return fail(Code::not_leader_or_follower);
+    if (topics.empty()) return refuse_confirmed(refusal(ErrorCode::no_log, "there is no such topic"));
     if (coordinator->kind_of(group_store, group_id_) == GroupKind::consumer) {
       return refuse_confirmed(refusal(ErrorCode::id_in_use,
                                       "the group " + printable(group_id_) + " is a consumer group",
@@ -105,11 +101,6 @@ class JobCall final : public ShareCall {
       receipt_scopes_.push_back(std::string(reinterpret_cast<const char*>(id.data()), id.size()) + group_id_);
     }
     takes() ? begin_take(*coordinator, group_store, topics) : begin_settling(*coordinator, group_store);
-  }
-
-  void raise_level() {
-    topics_.prepare_jobs(
-        kept([this](const service::Reply<Done>& reply) { reply ? start() : refuse(reply.error()); }));
   }
 
   // Returns false, and starts the call again later, unless the group is open.
@@ -128,7 +119,6 @@ class JobCall final : public ShareCall {
   // ---- take
 
   void begin_take(Coordinator& coordinator, const state::ConsumerGroups& group_store, const Topics& topics) {
-    if (!topics_.allows_jobs()) return raise_level();
     if (coordinator.kind_of(group_store, group_id_) == GroupKind::none && !has_tried_defaults_) {
       const std::string edits = edits_for_http_group(group_store.configs_of(group_id_));
       if (!edits.empty()) return store_defaults(edits);

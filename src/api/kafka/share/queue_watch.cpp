@@ -207,7 +207,7 @@ void QueueWatch::look_later() {
 
 void QueueWatch::look() {
   const service::TopicService* topics = service_.logs();
-  if (topics == nullptr || service_.store() == nullptr || !topics->allows_share_groups()) return look_later();
+  if (topics == nullptr || service_.store() == nullptr) return look_later();
   const bool leads = topics->leadership().is_here();
   const auto now = std::chrono::steady_clock::now();
   if (now < refresh_at_ && leads == ages_->has_all_groups) return look_later();

@@ -57,7 +57,6 @@ class ShareHeartbeat : public std::enable_shared_from_this<ShareHeartbeat> {
   void at_coordinator(Coordinator* coordinator, const state::ConsumerGroups& group_store) {
     if (auto refusal = check(coordinator, group_store); refusal.error_code != Code::none)
       return context_->respond(std::move(refusal));
-    if (request_.is_join() && !topics_.allows_share_groups()) return raise_level();
     if (request_.subscribed_topic_names && request_.member_epoch >= 0 &&
         !coordinator->has_space_for_members(request_.is_join()))
       return hold("the active groups have reached their memory limit");
@@ -89,12 +88,6 @@ class ShareHeartbeat : public std::enable_shared_from_this<ShareHeartbeat> {
   void hold(const std::string& why) {
     hold_join(context_, request_.group_id, why, [context = context_, why] {
       context->respond(ConsumerHeartbeatResponse{Code::coordinator_not_available, why});
-    });
-  }
-
-  void raise_level() {
-    topics_.prepare_share_groups([self = shared_from_this()](const auto& reply) {
-      reply ? self->start() : self->hold(reply.error().message);
     });
   }
 

@@ -264,7 +264,7 @@ TEST_F(HostsTest, ARebootEndsOnlyTheHostsSessionsWithItsCheckAndWithoutATtl) {
   put("/v1/session/create", R"({"Node":"web2","Name":"other"})");
   EXPECT_EQ(call(Method::remove, "/v1/hosts/web1?sessions&address=192.0.2.9").status, 409);
   EXPECT_EQ(listed("session/list", "/Name").size(), 73U);
-  EXPECT_EQ(call(Method::remove, "/v1/hosts/web1?sessions&address=192.0.2.1").body, R"({"sessions":0})");
+  EXPECT_EQ(call(Method::remove, "/v1/hosts/web1?sessions&address=192.0.2.1").body, "true");
   EXPECT_THAT(listed("session/list", "/Name"), ElementsAre("other", "timed", "unchecked"));
   EXPECT_THAT(passing(), ElementsAre("web"));
 }

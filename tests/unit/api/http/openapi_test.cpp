@@ -9,7 +9,6 @@
 #include <string>
 
 #include "api/http/calls.hpp"
-#include "api/http/topics/library_commit.hpp"
 
 namespace bellwether::http::openapi_test {
 namespace {
@@ -20,7 +19,6 @@ TEST(OpenApi, DescribesEveryCallAndNoOther) {
   // The schema registry's front end serves this call, so the table of routes lacks it.
   std::map<std::string, std::set<std::string>> taken{{"/v1/decode", {"post"}}};
   for (const Route& route : routes()) {
-    if (route.path == library_commit_path) continue;
     auto& methods = taken[std::string(route.path)];
     if (route.method == Method::get) methods.insert("get");
     if (route.method == Method::post) methods.insert("post");

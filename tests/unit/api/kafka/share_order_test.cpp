@@ -201,13 +201,5 @@ TEST(OrderConfigs, ARateIsAWholeNumberWithAUnit) {
               per_hour);
 }
 
-TEST(OrderConfigs, SettingOneNeedsLevelTwelveAndRemovingOneDoesNot) {
-  for (const std::string edit :
-       {"share.order=key", "share.delivery.rate=1/s", "share.delivery.paused=true"}) {
-    EXPECT_TRUE(sets_kept_jobs_configs(edit + "\n"));
-    EXPECT_FALSE(sets_kept_jobs_configs(edit.substr(0, edit.find('=')) + "\n"));
-  }
-}
-
 }  // namespace
 }  // namespace bellwether::kafka::share_order_test

@@ -30,6 +30,24 @@ TEST(Contacts, AReportEndsWhenTheAddressJoinsOrTenMinutesAfterTheLastContact) {
   EXPECT_EQ(contacts.addresses(now + 15min), "");
 }
 
+TEST(Contacts, AForeignClusterIsUsedUnlessItsStatusShowsOtherwise) {
+  const auto is_used = [](std::uint32_t level, Offset next_offset, bool says_unused) {
+    Inquiry::Finding other{"a:1", {}};
+    other.status.cluster = random_name();
+    other.status.level = level;
+    other.status.next_offset = next_offset;
+    other.status.is_unused = says_unused;
+    return observe({"owls", {}, false, {}, {"a:1"}, false}, {other}).seen.is_foreign_used;
+  };
+  EXPECT_FALSE(is_used(12, 0, true));
+  EXPECT_TRUE(is_used(12, 0, false));
+  // These statuses come from older releases.
+  EXPECT_FALSE(is_used(1, 0, false));
+  EXPECT_TRUE(is_used(1, 1, false));
+  EXPECT_TRUE(is_used(2, 0, false));
+  EXPECT_TRUE(is_used(0, 0, false));
+}
+
 // A lone node once met a node with --dev at its --clusterip, and refused every later start.
 TEST(Contacts, ATemporaryClusterIsNeitherForeignNorAClaimant) {
   for (const bool is_dev : {false, true}) {

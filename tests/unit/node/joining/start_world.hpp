@@ -207,8 +207,10 @@ class World {
       finding.status.cluster = hosts[other].disk.cluster;
       finding.status.former = former_of(finding.status.cluster);
       finding.status.id = NodeId{other + 1};
-      finding.status.level = state::store_level - 1;
-      finding.status.next_offset = hosts[other].disk.writes;
+      // The first node runs 0.4.0, and the writes of the others are no messages.
+      const bool is_unused = hosts[other].disk.writes == 0;
+      finding.status.level = other == 0 && is_unused ? 1 : state::floor_level;
+      finding.status.is_unused = other != 0 && is_unused;
       if (serves(other)) finding.status.leader.emplace();
     }
     return findings;

@@ -27,34 +27,34 @@ Inquiry::Finding member(std::uint32_t id, MemberRole role, const std::string& ve
 }
 
 TEST(Floor, TheVersionInAStatusTellsWhetherItsSenderIsBelowIt) {
-  for (const char* version : {"", "0.1.0", "0.2.0 (commit 133608f3)", "0.2.10"})
+  for (const char* version : {"", "0.1.0", "0.3.0 (commit 2b311abe)", "0.3.10"})
     EXPECT_TRUE(is_below_floor(member(1, MemberRole::leader, version).status)) << version;
-  for (const char* version : {"0.3.0 (commit 2b311abe)", "0.3.0", "0.10.0", "1.0.0"})
+  for (const char* version : {"0.4.0 (commit 13738b63)", "0.4.0", "0.10.0", "1.0.0"})
     EXPECT_FALSE(is_below_floor(member(1, MemberRole::leader, version).status)) << version;
   EXPECT_FALSE(is_below_floor(member(1, MemberRole::leader, version_with_commit()).status));
   EXPECT_FALSE(is_below_floor(StatusAnswer()));
 }
 
 TEST(Floor, AStartingNodeExitsOnlyIfALeaderOfItsClusterIsBelowIt) {
-  const auto old_leader = member(1, MemberRole::leader, "0.2.0");
-  const auto old_follower = member(2, MemberRole::follower, "0.2.0");
+  const auto old_leader = member(1, MemberRole::leader, "0.3.0");
+  const auto old_follower = member(2, MemberRole::follower, "0.3.0");
   EXPECT_THAT(why_not_to_follow("owls", {}, {old_follower, old_leader}).value_or(""),
-              testing::AllOf(HasSubstr("node 1 (a:1)"), HasSubstr("to 0.3.0 (commit 2b311abe) first"),
+              testing::AllOf(HasSubstr("node 1 (a:1)"), HasSubstr("to 0.4.0 (commit 13738b63) first"),
                              HasSubstr("or stop all nodes")));
   EXPECT_FALSE(why_not_to_follow("owls", {}, {old_follower}));
   EXPECT_FALSE(why_not_to_follow("larks", {}, {old_leader}));
 }
 
 TEST(Floor, AnOldNodeThatBelievesThatItLeadsStopsNobodyBesideAnUpgradedLeader) {
-  const auto old_leader = member(1, MemberRole::leader, "0.2.0");
-  const auto leader = member(2, MemberRole::leader, "0.3.0");
+  const auto old_leader = member(1, MemberRole::leader, "0.3.0");
+  const auto leader = member(2, MemberRole::leader, "0.4.0");
   EXPECT_FALSE(why_not_to_follow("owls", {}, {old_leader, leader}));
   EXPECT_FALSE(why_not_to_follow("owls", {}, {leader, old_leader}));
 }
 
 // The upgraded majority has elected leaders of its own, and now starts again one by one, as after a power cut.
 TEST(Floor, AnOldLeaderThatWasDeposedStopsNobody) {
-  auto old_leader = member(1, MemberRole::leader, "0.2.0");
+  auto old_leader = member(1, MemberRole::leader, "0.3.0");
   old_leader.status.ballot = {.round = 2, .priority = 0, .id = NodeId{1}};
   EXPECT_FALSE(why_not_to_follow("owls", {.round = 3, .priority = 0, .id = NodeId{2}}, {old_leader}));
   // The leader of two voters has no majority either while the other one restarts.
