@@ -10,7 +10,7 @@ STORE = "store locks consul_calls etcd keys_as_text waits"
 TOPICS = ("append_to log_calls log_retention committed_reads kafka kafka_transactions late_requests "
           "combinations topic_rules")
 SECURITY = "secret securing revocation rights audit teams* closed_network forgotten_secret kafka_closed logins*"
-DISKS = ("storage damage repair power_cut disk_faults full_disk retention* archive release old_copies volume purge "
+DISKS = ("storage damage repair power_cut disk_faults full_disk retention* archive release* old_copies volume purge "
          "lost_files")
 BACKUPS = "backup* logs_restored offset_skips rebuild topic_copies release"
 
@@ -67,7 +67,7 @@ SUBJECTS = {
     "src/server": "manual dns grpc syslog* data_owner journal",
     "src/service": f"{SECURITY} shares",
     "src/settings": "settings typing_mistakes spellings packaging logins_programs data_owner journal",
-    "src/state": f"{STORE} {TOPICS} kafka_groups release aging",
+    "src/state": f"{STORE} {TOPICS} kafka_groups release* aging",
     "src/storage": f"{DISKS} {BACKUPS} isolation kafka_timestamps",
     "src/timers": "timers*",
     "src/tracing": "traces",
@@ -93,7 +93,7 @@ SUBJECTS = {
     "tests/cluster/support/serializers": "registry_*",
     "tests/cluster/support/vm": "deployments",
     "tests/library": "library beliefs logins_programs",
-    "tests/releases": "release kafka_timestamps",
+    "tests/releases": "release* kafka_timestamps",
     "tools/bench": "bench",
     "tools/demo": "demo",
     "tools/harness/demo.py": "demo",

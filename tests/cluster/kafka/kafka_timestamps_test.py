@@ -7,7 +7,7 @@ import struct
 from case import OLD_PROGRAMS, ClusterTest, programs, with_older_release
 from harness.cluster import Node
 from harness.waiting import until
-from release_test import ReleaseData, consume, with_kcat
+from release_data import ReleaseData, consume, with_kcat
 from small_kafka import LIST_OFFSETS, PRODUCE, Connection, batch, with_gzip
 
 MIB = 1 << 20

@@ -4,39 +4,21 @@ import hashlib
 import json
 import os
 import pathlib
-import shutil
-import subprocess
-import tarfile
-import time
-import unittest
 from unittest import mock
 
 import s3_server
-from agent_case import AgentTest, local_services, services_in_catalog
-from archive_test import MIB, oldest_segment
-from case import ClusterTest
+from archive_test import oldest_segment
 from closed import ctl
-from full_disk_test import SmallDisk
 from harness import packets
-from harness.agent import get, passing_hosts
 from harness.curl import curl
 from harness.waiting import until
-from http_worker import HttpWorker
 from issuer import Issuer
 from logins_revocation_test import refusal
 from registry_calls import Registry, framed, record, schema_request, zigzag
+from release_data import ReleaseData, consume, expected_of, wait_for_floor, with_kcat
+from release_queues import QueueChecks
 from small_kafka import LIST_OFFSETS, Connection
 from small_kafka_groups import CONSUMER_DESCRIBE
-from small_kafka_share import COPIES, DEAD_LETTERS, EARLIEST, Worker, error_in, group_configs, share_offsets
-
-RELEASES = pathlib.Path(__file__).resolve().parents[2] / "releases"
-# A restore leaves a gap in the offsets of the topic `messages`, which needs this level.
-LEVEL_AFTER_RESTORE = 12
-with_kcat = unittest.skipUnless(shutil.which("kcat"), "kcat is not installed")
-
-
-def expected_of(release):
-    return json.loads((RELEASES / release / "expected.json").read_text())
 
 
 def offsets_in(listed, *fields):
@@ -51,46 +33,7 @@ def committed_offsets(node, group):
     return topic["offsets"]
 
 
-def consume(node, topic, fields):
-    line = ["kcat", "-b", node.address, "-t", topic, "-C", "-e", "-Z", "-f", fields + "\n"]
-    return subprocess.run(line, capture_output=True, check=True, timeout=60).stdout.splitlines()
-
-
-class SparseTarFile(tarfile.TarFile):
-    """Leaves holes for the zeros of the segments, half a gigabyte in each release. While several tests wrote them at
-    once, a leader was silent for long enough to be replaced."""
-
-    def makefile(self, tarinfo, targetpath):
-        zeros = bytes(1 << 16)
-        with self.extractfile(tarinfo) as source, open(targetpath, "wb") as target:
-            while chunk := source.read(len(zeros)):
-                if chunk == zeros:
-                    target.seek(len(chunk), os.SEEK_CUR)
-                else:
-                    target.write(chunk)
-            target.truncate()
-
-
-class ReleaseData:
-    def unpack(self, name):
-        """Returns what the release says that its data holds."""
-        self.data = self.cluster.directory / "release"
-        with SparseTarFile.open(RELEASES / name / "data.tar.xz") as data:
-            data.extractall(self.data)
-        return expected_of(name)
-
-    def start_on(self, ports, *flags):
-        """A node on each of the directories, at other ports than they had."""
-        nodes = [self.cluster.new_node() for _ in ports]
-        for number, (node, port) in enumerate(zip(nodes, ports), 1):
-            (self.data / str(port)).rename(node.data)
-            node.id = number
-            others = [word for other in nodes if other is not node for word in ("--clusterip", other.address)]
-            node.start(*others, *flags)
-        return self.cluster.wait_until_whole(len(nodes))
-
-
-class Release(ReleaseData, ClusterTest):
+class Release(ReleaseData, QueueChecks):
     def check_messages(self, leader, expected):
         end = leader.status()["next_offset"]
         for node in self.cluster.nodes:
@@ -210,6 +153,7 @@ class Release(ReleaseData, ClusterTest):
         ctl("restore", source, "--data-dir", node.data, "--accept-clock")
         node.start("--clusterip", node.address)
         node.id = until(node.leader_id, "the restored node leads")
+        wait_for_floor(node)
         self.assertEqual(expected["sha256_of_tail"], hashlib.sha256(self.cluster.ctl("tail").stdout).hexdigest())
         self.check_topics(node, expected)
         # A restore leaves a gap after the last offset of each partition, which does not count as lag.
@@ -357,6 +301,7 @@ class Release(ReleaseData, ClusterTest):
         (self.data / str(restored["port"])).rename(node.data)
         node.start("--clusterip", node.address, "--logins", self.data / "logins.json")
         until(lambda: self.cluster.is_voter(node), "the restored node leads")
+        wait_for_floor(node)
         return self.cluster.wait_until_serving()
 
     def test_restored_node_of_a13edd5a_keeps_its_offsets_and_writes_on_in_a_reused_segment(self):
@@ -394,44 +339,6 @@ class Release(ReleaseData, ClusterTest):
         until(lambda: not refusal(node, former), "the node serves the login again")
 
     # ---- the seventh release, which has a work queue
-
-    def check_queue(self, release):
-        """The release's worker has released each unfinished job once, so this is their second attempt."""
-        queue = expected_of(release)["queue"]
-        self.check_jobs(queue, dict.fromkeys(queue["unfinished"], 2))
-        group = json.loads(self.cluster.ctl("group", queue["group"], "--json").stdout)
-        failed = len(queue["dead_letters_in_failed"])
-        counts = {"waiting": 0, "running": 0, "failed": failed, "dead_letters": failed, "lost": 0, "skipped": 0}
-        self.assertEqual(counts, group["jobs"])
-
-    def check_jobs(self, queue, attempts):
-        """A worker gets exactly the offsets in `attempts`, and then a new job. An old job's value is its offset."""
-        group, topic = queue["group"], queue["topic"]
-        leader = self.cluster.wait_until_serving()
-        with Worker(lambda: Connection(leader.port), group, [topic]) as worker:
-            configs = {**EARLIEST, DEAD_LETTERS: "failed", COPIES: "true"}
-            self.assertLessEqual(configs.items(), group_configs(worker.kafka, group).items())
-            self.assertEqual({(topic, 0): len(attempts)}, share_offsets(worker.kafka, group, "lag"))
-            jobs = worker.join().take(len(attempts))
-            self.assertEqual([(offset, attempt, str(offset).encode()) for offset, attempt in attempts.items()],
-                             sorted((job.offset, job.attempt, job.value) for job in jobs))
-            self.assertEqual(0, worker.acknowledge(jobs))
-            # Jobs are delivered oldest first, so a finished job that ran again would precede this one.
-            self.cluster.ctl("append", "--topic", topic, "new").check_returncode()
-            [job] = worker.take(1)
-            self.assertEqual((b"new", 1, 0), (job.value, job.attempt, worker.acknowledge([job])))
-            self.assertEqual(([], 0), (worker.poll(), error_in(worker.last)))
-            self.assertEqual({(topic, 0): job.offset + 1}, share_offsets(worker.kafka, group))
-        self.check_dead_letters(queue)
-
-    def check_dead_letters(self, queue):
-        lines = self.cluster.ctl("tail", "--topic", "failed", "--json").stdout.splitlines()
-        self.assertEqual(len(queue["dead_letters_in_failed"]), len(lines), lines)
-        for offset, letter in zip(map(str, queue["dead_letters_in_failed"]), map(json.loads, lines)):
-            headers = {header["name"].removeprefix("__dlq.errors."): header["value"] for header in letter["headers"]}
-            self.assertEqual(offset, letter["message"])
-            self.assertEqual({"topic": queue["topic"], "partition": "0", "offset": offset, "group": queue["group"],
-                              "delivery.count": "1", "message": "Offset rejected by client."}, headers)
 
     @with_kcat
     def test_of_bbc308c1_opens_whole_with_its_groups_and_its_queue(self):
@@ -472,31 +379,11 @@ class Release(ReleaseData, ClusterTest):
 
     # ---- the eighth release, which has jobs that wait for a retry
 
-    def check_retries(self, release, level):
-        """An HTTP worker has released each unfinished job once. A new leader begins their back-off again."""
-        queue = expected_of(release)["http_queue"]
-        group, topic = queue["group"], queue["topic"]
-        leader = self.cluster.wait_until_serving()
-        self.assertIn(f"; level {level}\n", self.cluster.ctl("status").stdout.decode())
-        with Connection(leader.port) as kafka:
-            self.assertEqual(str(1000 * queue["back_off_s"]), group_configs(kafka, group)["share.retry.backoff.ms"])
-        worker, jobs = HttpWorker(leader.address, group, topic), []
-        while len(jobs) < len(queue["unfinished"]):
-            taken = worker.take(10)
-            self.assertTrue(taken, jobs)
-            self.assertEqual(200, worker.settle("accept", taken), worker.last)
-            jobs += taken
-        self.assertEqual([(offset, 2) for offset in queue["unfinished"]],
-                         sorted((job["offset"], job["attempt"]) for job in jobs))
-        # Jobs are delivered oldest first, so a finished job that ran again would precede this one.
-        self.cluster.ctl("append", "--topic", topic, "new").check_returncode()
-        self.assertEqual([("new", 1)], [(job["message"], job["attempt"]) for job in worker.take(10)])
-
     @with_kcat
     def test_of_133608f3_opens_whole_with_its_groups_and_its_queues(self):
         self.check_consumer_protocol("133608f3")
         self.check_queue("133608f3")
-        self.check_retries("133608f3", level=10)
+        self.check_retries("133608f3")
 
     @with_kcat
     def test_backup_of_133608f3_is_restored_topic_by_topic(self):
@@ -506,14 +393,14 @@ class Release(ReleaseData, ClusterTest):
     def test_backup_of_133608f3_is_restored_whole_and_its_topics_with_gaps_one_by_one(self):
         self.check_topics_with_gaps(self.check_restore("133608f3"))
         self.check_queue("133608f3")
-        self.check_retries("133608f3", LEVEL_AFTER_RESTORE)
+        self.check_retries("133608f3")
 
     @with_kcat
     @s3_server.needs_s3_server
     def test_bucket_of_133608f3_is_restored_whole(self):
         self.check_bucket_restore("133608f3")
         self.check_queue("133608f3")
-        self.check_retries("133608f3", LEVEL_AFTER_RESTORE)
+        self.check_retries("133608f3")
 
     @s3_server.needs_s3_server
     def test_bucket_of_133608f3_is_continued(self):
@@ -554,31 +441,10 @@ class Release(ReleaseData, ClusterTest):
         self.assertEqual(409, registry.error_code("POST", "/subjects/sales-value/versions",
                                                   schema_request(record("Order"))))
 
-    def check_waiting_jobs(self, queue, value, configs):
-        """The queue delivers its unfinished jobs, none of which has used up an attempt, and then only a new job."""
-        group, topic = queue["group"], queue["topic"]
-        leader = self.cluster.wait_until_serving()
-        with Connection(leader.port) as kafka:
-            self.assertLessEqual(configs.items(), group_configs(kafka, group).items())
-        self.assertEqual([value.encode()] * queue.get("jobs", 1), consume(leader, topic, "%s"))
-        # On a machine whose date is earlier than that of the data, a delay would last until that date.
-        if int(consume(leader, topic, "%T")[0]) > 1000 * time.time():
-            self.cluster.ctl("group", group, "--config", "share.delivery.delay.ms=0").check_returncode()
-        with Connection(leader.port) as kafka:
-            until(lambda: share_offsets(kafka, group, "lag") == {(topic, 0): len(queue["unfinished"])},
-                  "the lag counts the due jobs")
-        worker = HttpWorker(leader.address, group, topic)
-        jobs = worker.take(10)
-        self.assertEqual([(offset, value, 1) for offset in queue["unfinished"]],
-                         [(job["offset"], job["message"], job["attempt"]) for job in jobs])
-        self.assertEqual(200, worker.settle("accept", jobs), worker.last)
-        self.cluster.ctl("append", "--topic", topic, "new").check_returncode()
-        self.assertEqual(["new"], [job["message"] for job in worker.take(10)])
-
-    def check_queues_and_schemas(self, release, level):
+    def check_queues_and_schemas(self, release):
         expected = expected_of(release)
         self.check_queue(release)
-        self.check_retries(release, level)
+        self.check_retries(release)
         self.check_waiting_jobs(expected["long_queue"], "job", {"share.window.mode": "unfinished"})
         self.check_waiting_jobs(expected["delayed_queue"], "delayed", {"share.delivery.delay.ms": "1000"})
         for node in self.cluster.nodes:
@@ -588,7 +454,7 @@ class Release(ReleaseData, ClusterTest):
     @with_kcat
     def test_of_2b311abe_opens_whole_with_its_groups_queues_and_schemas(self):
         self.check_consumer_protocol("2b311abe")
-        self.check_queues_and_schemas("2b311abe", level=11)
+        self.check_queues_and_schemas("2b311abe")
 
     @with_kcat
     def test_backup_of_2b311abe_is_restored_topic_by_topic(self):
@@ -597,13 +463,13 @@ class Release(ReleaseData, ClusterTest):
     @with_kcat
     def test_backup_of_2b311abe_is_restored_whole_and_its_topics_with_gaps_one_by_one(self):
         self.check_topics_with_gaps(self.check_restore("2b311abe"))
-        self.check_queues_and_schemas("2b311abe", LEVEL_AFTER_RESTORE)
+        self.check_queues_and_schemas("2b311abe")
 
     @with_kcat
     @s3_server.needs_s3_server
     def test_bucket_of_2b311abe_is_restored_whole(self):
         self.check_bucket_restore("2b311abe")
-        self.check_queues_and_schemas("2b311abe", LEVEL_AFTER_RESTORE)
+        self.check_queues_and_schemas("2b311abe")
 
     @s3_server.needs_s3_server
     def test_bucket_of_2b311abe_is_continued(self):
@@ -614,6 +480,71 @@ class Release(ReleaseData, ClusterTest):
 
     def test_login_that_2b311abe_has_revoked_stays_revoked_until_the_undo(self):
         self.check_revoked_login("2b311abe")
+
+    # ---- the tenth release, which has timers, an ordered queue, a paused queue and a narrow token
+
+    def check_order_pause_and_timers(self, release):
+        expected = expected_of(release)
+        self.check_queues_and_schemas(release)
+        self.check_ordered_queue(expected["ordered_queue"])
+        self.check_paused_queue(expected["paused_queue"])
+        self.check_timers(expected["timers"])
+
+    @with_kcat
+    def test_of_13738b63_opens_whole_with_its_queues_and_timers(self):
+        self.check_consumer_protocol("13738b63")
+        self.check_order_pause_and_timers("13738b63")
+
+    @with_kcat
+    def test_backup_of_13738b63_is_restored_topic_by_topic(self):
+        self.check_restore_of_queue_by_topic("13738b63")
+        expected = expected_of("13738b63")
+        ordered, paused = expected["ordered_queue"], expected["paused_queue"]
+        for topic in (ordered["topic"], paused["topic"]):
+            for name in (f"{topic}.dead", topic):
+                ctl("restore", self.data / "backup", "--topic", name, "--clusterip", self.cluster.nodes[0].address)
+        self.check_ordered_queue(ordered)
+        self.check_paused_queue(paused)
+
+    @with_kcat
+    def test_backup_of_13738b63_is_restored_whole_and_its_topics_with_gaps_one_by_one(self):
+        self.check_topics_with_gaps(self.check_restore("13738b63"))
+        self.check_order_pause_and_timers("13738b63")
+
+    @with_kcat
+    @s3_server.needs_s3_server
+    def test_bucket_of_13738b63_is_restored_whole(self):
+        self.check_bucket_restore("13738b63")
+        self.check_order_pause_and_timers("13738b63")
+
+    @s3_server.needs_s3_server
+    def test_bucket_of_13738b63_is_continued(self):
+        self.check_bucket_continues("13738b63")
+
+    def test_restored_node_of_13738b63_keeps_its_offsets_and_writes_on_in_a_reused_segment(self):
+        self.check_restored_node("13738b63")
+
+    def test_login_that_13738b63_has_revoked_stays_revoked_until_the_undo(self):
+        self.check_revoked_login("13738b63")
+
+    def test_narrow_token_of_13738b63_sees_every_topic_but_reads_only_one_and_changes_nothing(self):
+        node = self.start_restored(self.unpack("13738b63")["restored"])
+        stored = self.cluster.ctl("tail", "--limit", "1").stdout
+        file = self.data / "support.token"
+        file.chmod(0o600)
+        token = file.read_text().strip()
+        with mock.patch.dict(os.environ, {packets.TOKEN_VARIABLE: token}, BELLWETHER_TOKEN=str(file)):
+            del os.environ["BELLWETHER_SECRET"]
+            self.assertIn(b" audit ", self.cluster.ctl("topics").stdout)
+            read = self.cluster.ctl("tail", "--limit", "1")
+            self.assertEqual((0, stored), (read.returncode, read.stdout), read.stderr)
+            self.assertTrue(stored)
+            self.assert_error("refused", node.ask({"type": "append", "message": "new"}))
+            for words in (("tail", "--topic", "audit"), ("tail", "--group", "support"), ("get", "app/001"),
+                          ("topic", "audit", "--remove", "--yes")):
+                refused = self.cluster.ctl(*words)
+                self.assertNotEqual(0, refused.returncode, words)
+                self.assertIn(b"lacks", refused.stderr, words)
 
     # ---- secured clusters
 
@@ -641,6 +572,9 @@ class Release(ReleaseData, ClusterTest):
     def test_of_2b311abe_that_was_secured_stays_secured_and_knows_its_tokens(self):
         self.check_secured("2b311abe")
 
+    def test_of_13738b63_that_was_secured_stays_secured_and_knows_its_tokens(self):
+        self.check_secured("13738b63")
+
     def check_secured(self, release):
         port = self.unpack(release)["closed_port"]
         (self.data / "cluster.secret").chmod(0o600)
@@ -658,87 +592,3 @@ class Release(ReleaseData, ClusterTest):
         node.stop()
         node.start("--clusterip", node.address)
         self.assertEqual(2, node.wait_for_exit(), "it would show everything to strangers")
-
-
-class ReleasedAgent(ReleaseData, AgentTest):
-    def test_of_133608f3_keeps_its_service_and_announces_it_again(self):
-        self.check_agent("133608f3")
-
-    def test_of_2b311abe_keeps_its_service_and_announces_it_again(self):
-        self.check_agent("2b311abe")
-
-    def check_agent(self, release):
-        expected = self.unpack(release)
-        leader = self.start_on(expected["ports"])
-        service = expected["agent"]["service"]
-        _, _, name, *flags = expected["agent"]["flags"].split()
-        agent = self.cluster.new_agent(name)
-        (self.data / str(expected["agent"]["port"])).rename(agent.data)
-        agent.start("--clusterip", leader.address, *flags).wait_until_ready()
-        self.assertEqual([service], local_services(agent))
-        until(lambda: passing_hosts(leader, service) == [name], "the service passes")
-        self.assertEqual([service], services_in_catalog(leader, agent))
-        [entry] = get(agent, f"/v1/health/service/{service}")
-        self.assertEqual((flags[-1], 5432), (entry["Node"]["Address"], entry["Service"]["Port"]))
-
-
-class OlderFullLog(ClusterTest):
-    """A log at level 1 that has filled its disk, as the releases without a cleaner have left it."""
-    MESSAGES = 164
-
-    def unpack(self, node, keeps_checkpoints):
-        with tarfile.open(RELEASES / "full-disk-of-133608f3.tar.xz") as data:
-            data.extractall(node.data)
-        if not keeps_checkpoints:
-            for checkpoint in sorted(node.data.glob("log/*.checkpoint"))[:-1]:
-                checkpoint.unlink()
-        self.stored = [str(offset).encode().ljust(MIB) for offset in range(self.MESSAGES)]
-
-    def start(self, node, *flags):
-        node.start("--quiet", "--clusterip", node.address, *flags)
-        until(node.leader_id, "the node leads")
-
-    def trim(self, node, first):
-        topic_id = curl(node, "/v1/topics/messages").json()["id"]
-        trim = {"type": "change-log", "action": "trim", "log": "messages", "log_id": topic_id, "firsts": [first]}
-        response = node.ask(trim)
-        self.assertEqual("done", response["type"], response)
-
-    def test_is_cleaned_although_its_old_segments_have_no_checkpoints(self):
-        node = self.cluster.new_node()
-        self.unpack(node, keeps_checkpoints=False)
-        self.start(node, "--replay-bytes", "0")
-        self.trim(node, 80)
-        until(lambda: oldest_segment(node) > 1, "the first segment is gone")
-        self.assertTrue(self.stored[80:] == packets.tail(node.address, 80))
-
-    def test_opens_on_a_full_disk_and_a_trim_frees_it(self):
-        self.check_trim_on_full_disk(keeps_checkpoints=True)
-
-    def test_a_trim_frees_a_full_disk_whose_only_checkpoint_is_at_the_end(self):
-        self.check_trim_on_full_disk(keeps_checkpoints=False)
-
-    def check_trim_on_full_disk(self, keeps_checkpoints):
-        def append():
-            value = str(len(self.stored)).encode().ljust(MIB)
-            is_stored = node.ask({"type": "append", "count": 1}, packets.pack([value]))["type"] == "appended"
-            if is_stored:
-                self.stored.append(value)
-            return is_stored
-        if os.geteuid() != 0:
-            self.skipTest("only root can mount a small file system")
-        node = self.cluster.new_node()
-        # The three segments fit, with hardly any space to spare.
-        disk = SmallDisk(node.data, "202m")
-        self.addCleanup(disk.close)
-        self.unpack(node, keeps_checkpoints)
-        disk.fill()
-        self.start(node)
-        self.assertTrue(self.stored == packets.tail(node.address))
-        self.assertFalse(append())
-        # The cleaner has only the space that the older release has left unused.
-        disk.ballast.unlink()
-        self.trim(node, 100)
-        for _ in range(40):
-            until(append, "a message is stored")
-        self.assertTrue(self.stored[100:] == packets.tail(node.address, 100))
