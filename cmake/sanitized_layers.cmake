@@ -10,7 +10,7 @@ endforeach()
 
 # These layers parse the bytes of clients and peers with code of their own.
 if(BELLWETHER_SANITIZE_QUICKLY)
-  foreach(target base access protocol codec records transport http grpc syslog login kafka schema_avro schema_protobuf schema_json)
+  foreach(target base access protocol codec records transport http native grpc syslog login kafka schema_avro schema_protobuf schema_json)
     target_compile_options(${target} PRIVATE -fsanitize=${pointer_checks})
   endforeach()
 endif()

@@ -21,6 +21,7 @@
 #include "api/catalog/checker.hpp"
 #include "api/dns/udp_port.hpp"
 #include "api/http/server.hpp"
+#include "api/native/calls.hpp"
 #include "base/printable.hpp"
 #include "base/version.hpp"
 #include "client/boot_clock.hpp"
@@ -124,7 +125,7 @@ class Program {
     if (!listener) return std::unexpected(listener.error());
     listener_ = *std::move(listener);
     listener_->speak_http(std::make_shared<http::Server>(
-        service_, limits,
+        http::native_routes(), service_, limits,
         std::make_shared<FrontEnd>(options_, service_, store_, cluster_, announcer_, tokens_)));
     if (options_.dns_port == 0) return {};
     const auto dns = std::make_shared<DnsForwarder>(cluster_);

@@ -59,7 +59,8 @@ const state::Topic* Leader::log_for(RequestId request, const Destination& to, bo
 }
 
 std::variant<Answer, EntryContent> Leader::decide(const ChangeTopicRequest& change) {
-  return decide_change(core_.log.tail_state().logs(), change, core_.options.makes_logs, core_.options.new_topics);
+  return decide_change(core_.log.tail_state().logs(), change, core_.options.makes_logs,
+                       core_.options.new_topics);
 }
 
 // Returns false if the batch has the next number of its producer (KA6).
@@ -123,7 +124,8 @@ void Leader::change_log(RequestId request, const ChangeTopicRequest& change) {
   auto decision = decide(change);
   if (auto* answer = std::get_if<Answer>(&decision))
     return answer_once_confirmed(request, std::move(*answer));
-  if (auto* trim = std::get_if<TrimLog>(&std::get<EntryContent>(decision))) trim->empty_ranges = change.empty_ranges;
+  if (auto* trim = std::get_if<TrimLog>(&std::get<EntryContent>(decision)))
+    trim->empty_ranges = change.empty_ranges;
   if (!take_room_for(std::get<EntryContent>(decision))) return core_.refuse(request, ErrorCode::disk_full);
   seal();
   core_.waiters.add(core_.log.last() + 1, core_.promised, request, AdminDone{}, core_.now);

@@ -109,8 +109,7 @@ Ruling TransactionRules::stage(const txn::Request& request, const Id& id) const 
   if (request.seen < id.staged_at) return {txn::Status::late};
   Ruling ruling = add(id, {}, request.is_version_2, request.bearer);
   if (ruling.status == txn::Status::ok)
-    ruling.operations.emplace_back(
-        txn::Stage{id.current.id, request.offsets, true});
+    ruling.operations.emplace_back(txn::Stage{id.current.id, request.offsets, true});
   return ruling;
 }
 

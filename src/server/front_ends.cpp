@@ -17,6 +17,7 @@
 #include "api/http/front_ends.hpp"
 #include "api/http/server.hpp"
 #include "api/kafka/server.hpp"
+#include "api/native/calls.hpp"
 #include "api/problems/monitor.hpp"
 #include "api/registry/front_end.hpp"
 #include "api/registry/usage_meter.hpp"
@@ -100,8 +101,8 @@ node::Program::Languages make_languages(const node::Options& options, service::S
                                              options.initial_rebalance_delay,
                                              options.consumer_session_timeout};
   const auto syslog = std::make_shared<syslog::Server>(service, executor, syslog_settings(options));
-  return {.http = std::make_shared<http::Server>(service, limits, std::move(front_ends), options.keyring,
-                                                 std::move(schemas),
+  return {.http = std::make_shared<http::Server>(http::native_routes(), service, limits,
+                                                 std::move(front_ends), options.keyring, std::move(schemas),
                                                  node::make_leader_queries(service, executor)),
           .http2 = std::make_shared<grpc::Server>(std::move(etcd), limits, std::move(count_call)),
           .syslog = syslog,

@@ -23,9 +23,9 @@ SUBJECTS = {
     "src/api/dns": "dns* agent",
     "src/api/etcd": "etcd* grpc patroni rights beliefs logins_http",
     "src/api/grpc": "etcd* grpc checks logins_http",
-    "src/api/http": "http bad_http log_calls console_calls committed_reads proxy readme shippers spellings rights "
-                    "logins_http kafka_queue_tools queue_* unapplied_input timers dashboard_queues "
-                    "message_search",
+    "src/api/http": "http bad_http proxy readme shippers spellings rights logins_http unapplied_input",
+    "src/api/native": "http log_calls console_calls committed_reads readme shippers spellings rights logins_http "
+                      "kafka_queue_tools queue_* unapplied_input timers dashboard_queues message_search",
     "src/api/kafka": "kafka* queue_* logins_kafka late_requests committed_reads rights topic_rules comparison timers",
     "src/api/problems": "doctor hosts rights alerts start_files kafka_queue_tools aging shares timers",
     "src/api/registry": "registry_* rights schema_copy tail_decode dashboard_schemas doctor topic_copies "

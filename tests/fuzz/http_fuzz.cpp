@@ -5,14 +5,14 @@
 #include <vector>
 
 #include "../unit/service/idle_service.hpp"
-#include "api/http/append_call.hpp"
-#include "api/http/calls.hpp"
 #include "api/http/content_coding.hpp"
-#include "api/http/message_pieces.hpp"
-#include "api/http/message_query.hpp"
-#include "api/http/message_text.hpp"
 #include "api/http/request_parser.hpp"
 #include "api/http/response.hpp"
+#include "api/native/append_call.hpp"
+#include "api/native/calls.hpp"
+#include "api/native/message_pieces.hpp"
+#include "api/native/message_query.hpp"
+#include "api/native/message_text.hpp"
 #include "base/assert.hpp"
 #include "input.hpp"
 
@@ -59,7 +59,7 @@ void append(Request request, AppendCall call) {
 void serve(const Request& request) {
   Node node;
   const bool has_body = request.method != Method::head;
-  const auto resolved = resolve(request);
+  const auto resolved = native_routes().resolve(request);
   if (const auto* refusal = std::get_if<Refusal>(&resolved)) return say(response_of(*refusal), has_body);
   const auto& handler = std::get<const Route*>(resolved)->handler;
   if (const auto* at_once = std::get_if<Route::AtOnce>(&handler)) {
@@ -82,7 +82,7 @@ struct Heard {
 
 Heard hear(std::span<const std::byte> bytes, std::size_t piece_bytes_max) {
   Heard heard;
-  RequestParser parser;
+  RequestParser parser(native_routes());
   while (!heard.refusal) {
     auto next = parser.next();
     if (auto* request = std::get_if<Request>(&next)) {

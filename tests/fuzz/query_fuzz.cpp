@@ -2,10 +2,10 @@
 #include <charconv>
 #include <string>
 
-#include "api/http/calls.hpp"
-#include "api/http/message_query.hpp"
 #include "api/http/query_names.hpp"
-#include "api/http/topics/job_query.hpp"
+#include "api/native/calls.hpp"
+#include "api/native/message_query.hpp"
+#include "api/native/topics/job_query.hpp"
 #include "base/assert.hpp"
 #include "input.hpp"
 #include "protocol/job_calls.hpp"

@@ -45,8 +45,9 @@ MAY_INCLUDE["tools"] = set(MAY_INCLUDE) - {"producer", "ctl", "service", "login"
 # The front ends, in src/api. None of them includes the node, and the node includes none of them.
 FRONT_ENDS = {
     "api/dashboard": set(),
-    "api/http": {"base", "access", "protocol", "codec", "records", "state", "transport", "settings", "tracing", "service",
-                 "json_input", "redrive", "api/dashboard"},
+    "api/http": {"base", "access", "protocol", "codec", "transport", "settings", "tracing", "service"},
+    "api/native": {"base", "access", "protocol", "codec", "records", "state", "transport", "settings", "service",
+                   "json_input", "redrive", "api/dashboard", "api/http"},
     "api/catalog": {"base", "protocol", "state", "transport", "service", "api/grpc"},
     "api/consul": {"base", "access", "protocol", "state", "transport", "settings", "service", "api/http", "api/catalog"},
     "api/dns": {"base", "protocol", "state", "transport", "settings", "service", "api/http", "api/catalog",
@@ -75,7 +76,8 @@ MAY_INCLUDE |= {subject: MAY_INCLUDE["node"] | others for subject, others in INS
 MAY_INCLUDE["node"] |= set(INSIDE_NODE)
 # The agent is a program of its own. Of the node it uses the flags, the log, the workers and the service manager.
 MAY_INCLUDE["agent"] = {"base", "access", "protocol", "state", "storage", "transport", "settings", "client", "service", "node",
-                        "node/options", "node/report", "node/engine", "api/http", "api/catalog", "api/consul", "api/dns"}
+                        "node/options", "node/report", "node/engine", "api/http", "api/native", "api/catalog", "api/consul",
+                        "api/dns"}
 MAY_INCLUDE["server"] = {"agent", "node", *INSIDE_NODE, *FRONT_ENDS}
 
 # A folder of src/storage may not include one of a higher rank. The log's own folders have the rank 0, and
@@ -84,7 +86,7 @@ STORAGE_RANKS = {"files": -3, "format": -2, "archive": -1, "cleaner": 1}
 
 # Where a file sees more than its layer may: the codec's writer of JSON, the check that keeps simulated clusters apart,
 # files in memory, and the saved login.
-EXTRA = {("src/api/consul/*", "protocol/json_writer.hpp"), ("src/api/http/*", "protocol/json_writer.hpp"),
+EXTRA = {("src/api/consul/*", "protocol/json_writer.hpp"), ("src/api/native/*", "protocol/json_writer.hpp"),
          ("src/api/problems/*", "protocol/json_writer.hpp"), ("src/api/registry/*", "protocol/json_writer.hpp"),
          ("src/tracing/otlp.cpp", "protocol/json_writer.hpp"), ("tools/simulate/*", "node/links/hello_check.hpp"),
          ("tools/simulate/world/*", "memory_folder.hpp"), ("tools/micro_bench/log_cases.cpp", "memory_folder.hpp"),
@@ -100,7 +102,7 @@ BANNED_IN_CORE = re.compile(
 # Libraries that cost each file seconds of compiler time: only where they are needed, the heaviest never in a header.
 ASIO_LAYERS = {"transport", "tracing", "bucket", "client", "library", "producer", "ctl", "login", "node", "agent", "tools",
                *FRONT_ENDS} - {"api/dashboard"}
-JSON_LAYERS = {"codec", "storage", "backup", "node", "client", "library", "ctl", "api/http", "api/consul", "tools",
+JSON_LAYERS = {"codec", "storage", "backup", "node", "client", "library", "ctl", "api/native", "api/consul", "tools",
                "json_input", "bucket", "login", "agent", "schema", "api/registry", "redrive", "tracing"}
 NEVER_IN_HEADER = re.compile(r"nlohmann/json\.hpp$")
 # The codec's own headers may hold the heavy one, since no other layer may include them.
@@ -109,7 +111,7 @@ CODEC_PRIVATE = "protocol/json*"
 # A front end parses a client's JSON in one place, which bounds it first.
 # `ordered_json` only lays out the node's own answers.
 PARSES_JSON = re.compile(r"\b[Jj]son::(sax_)?parse\(|JsonToBinary|JsonStringToMessage")
-MAY_PARSE_JSON = {"src/api/http/topics/topic_bodies.cpp", "src/api/consul/json_fields.cpp", "src/api/etcd/json.cpp"}
+MAY_PARSE_JSON = {"src/api/native/topics/topic_bodies.cpp", "src/api/consul/json_fields.cpp", "src/api/etcd/json.cpp"}
 
 # What users compile includes the standard library and the public headers. An example may also serve HTTP.
 USERS_HAVE = {"include": re.compile(r"\w+|bellwether/\w+\.hpp"), "examples": re.compile(r"\w+|bellwether/\w+\.hpp|httplib\.h")}

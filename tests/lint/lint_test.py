@@ -71,7 +71,7 @@ class Lint(unittest.TestCase):
     @unittest.skipUnless(JSONSCHEMA.exists() and OPENAPI_SCHEMAS.exists(), "needs jsonschema and OpenAPI's schemas")
     def test_holds_a_description_of_calls_against_the_schema_of_openapi(self):
         (self.programs / "jsonschema").symlink_to(JSONSCHEMA)
-        whole = (TOP / "src/api/http/openapi.json").read_text()
+        whole = (TOP / "src/api/native/openapi.json").read_text()
         misspelt = whole.replace('"summary"', '"sumary"', 1)
         for text, status, words in ((whole, 0, "1 OpenAPI"), (misspelt, 1, "sumary"), (whole[:-3], 1, "openapi.json")):
             self.write("src/openapi.json", text)

@@ -62,7 +62,7 @@ class Selection(Configured):
         self.check("src/api/catalog/catalog.hpp", "catalog_test consul_test ConsulCalls Dns", "kafka_test KafkaFetch")
 
     def test_a_file_that_the_build_reads_counts_for_its_folder(self):
-        self.check("src/api/http/openapi.json", "http_test HttpMessages", "kafka_test")
+        self.check("src/api/native/openapi.json", "http_test HttpMessages", "kafka_test")
         self.check("tests/unit/base/CMakeLists.txt", "base_test", "kafka_test Dns")
 
     def test_a_document_selects_the_tests_that_read_it(self):

@@ -10,7 +10,7 @@
 
 #include "api/catalog/registry.hpp"
 #include "api/consul/answer.hpp"
-#include "api/http/calls.hpp"
+#include "api/http/request.hpp"
 #include "service/service.hpp"
 
 namespace bellwether::consul {

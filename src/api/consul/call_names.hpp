@@ -6,7 +6,6 @@
 #include <string_view>
 #include <vector>
 
-#include "api/http/calls.hpp"
 #include "api/http/request.hpp"
 #include "base/step_name.hpp"
 

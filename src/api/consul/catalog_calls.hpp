@@ -8,7 +8,7 @@
 
 #include "api/catalog/unwritten_outputs.hpp"
 #include "api/consul/answer.hpp"
-#include "api/http/calls.hpp"
+#include "api/http/request.hpp"
 #include "service/service.hpp"
 
 namespace bellwether::consul {

@@ -7,7 +7,6 @@
 #include <string>
 #include <string_view>
 
-#include "api/http/calls.hpp"
 #include "api/http/request.hpp"
 #include "api/http/response.hpp"
 

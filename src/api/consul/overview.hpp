@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "api/consul/answer.hpp"
-#include "api/http/calls.hpp"
+#include "api/http/request.hpp"
 #include "service/service.hpp"
 
 namespace bellwether::consul {

@@ -11,7 +11,7 @@
 
 #include "api/consul/answer.hpp"
 #include "api/consul/nodes.hpp"
-#include "api/http/calls.hpp"
+#include "api/http/request.hpp"
 #include "protocol/session.hpp"
 #include "service/service.hpp"
 #include "service/store_service.hpp"

@@ -1,7 +1,7 @@
 #include "api/dns/http_front_end.hpp"
 
-#include "api/http/calls.hpp"
 #include "api/http/query_names.hpp"
+#include "api/http/request.hpp"
 #include "transport/coroutine.hpp"
 
 namespace bellwether::dns {

@@ -6,7 +6,7 @@
 #include "api/etcd/errors.hpp"
 #include "api/etcd/health.hpp"
 #include "api/etcd/json_call.hpp"
-#include "api/http/calls.hpp"
+#include "api/http/request.hpp"
 
 namespace bellwether::etcd {
 namespace {

@@ -5,7 +5,6 @@
 #include <string_view>
 #include <variant>
 
-#include "api/http/calls.hpp"
 #include "api/http/limits.hpp"
 #include "protocol/limits.hpp"
 
@@ -17,7 +16,8 @@ std::size_t decompressed_estimate(const Request& request, std::size_t body_bytes
   return std::min(body_bytes * ratio, limits::body_bytes_max);
 }
 
-std::size_t bytes_to_admit(const Request& head, bool is_of_front_end, bool has_own_admission) {
+std::size_t bytes_to_admit(const Routes& routes, const Request& head, bool is_of_front_end,
+                           bool has_own_admission) {
   constexpr std::size_t admitted_from_bytes = 16 * bellwether::limits::kib;
   // A chunked body does not announce its length.
   std::size_t bytes = bellwether::limits::mib;
@@ -28,7 +28,7 @@ std::size_t bytes_to_admit(const Request& head, bool is_of_front_end, bool has_o
   if (has_own_admission) return bytes;
   // Renewals may come in chunks, and must not wait behind large values.
   if (is_of_front_end) return length.empty() ? 0 : bytes;
-  const auto resolved = resolve(head);
+  const auto resolved = routes.resolve(head);
   const auto* route = std::get_if<const Route*>(&resolved);
   const bool appends = route != nullptr && (*route)->right == access::Right::append;
   return appends ? bytes : 0;

@@ -5,6 +5,7 @@
 #include <cstddef>
 
 #include "api/http/request.hpp"
+#include "api/http/routes.hpp"
 
 namespace bellwether::http {
 
@@ -12,6 +13,7 @@ namespace bellwether::http {
 std::size_t decompressed_estimate(const Request& request, std::size_t body_bytes);
 
 // Returns the expected size of a large write, or 0 for a request that needs no admission (KA14).
-std::size_t bytes_to_admit(const Request& head, bool is_of_front_end, bool has_own_admission);
+std::size_t bytes_to_admit(const Routes& routes, const Request& head, bool is_of_front_end,
+                           bool has_own_admission);
 
 }  // namespace bellwether::http

@@ -11,8 +11,8 @@
 #include <utility>
 #include <vector>
 
-#include "api/http/calls.hpp"
 #include "api/http/front_end.hpp"
+#include "api/http/request.hpp"
 
 namespace bellwether::http {
 

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "access/token.hpp"
-#include "api/http/calls.hpp"
 #include "api/http/limits.hpp"
 #include "api/http/query_names.hpp"
 #include "base/base64.hpp"
@@ -16,8 +15,8 @@ namespace {
 constexpr int wrong_tokens_max = 10;
 
 // An unknown call needs a token, so that a stranger does not learn which calls there are.
-access::Right right_for(const Request& request) {
-  const auto resolved = resolve(request);
+access::Right right_for(const Routes& routes, const Request& request) {
+  const auto resolved = routes.resolve(request);
   const auto* found = std::get_if<const Route*>(&resolved);
   if (found == nullptr) return access::Right::token;
   const bool is_verbose = (*found)->traits.has_verbose && query_value(target_of(request).query, "verbose");
@@ -25,8 +24,8 @@ access::Right right_for(const Request& request) {
 }
 
 // Load balancers ask these two calls, and many can neither speak TLS nor send a token.
-bool is_about_health(const Request& request) {
-  const auto resolved = resolve(request);
+bool is_about_health(const Routes& routes, const Request& request) {
+  const auto resolved = routes.resolve(request);
   const auto* found = std::get_if<const Route*>(&resolved);
   return found != nullptr && (*found)->traits.is_probe;
 }
@@ -68,8 +67,10 @@ std::string token_of(const Request& request, bool is_of_front_end) {
   return percent_decoded(query_value(target_of(request).query, "token").value_or(std::string_view()));
 }
 
-Permission::Permission(std::shared_ptr<const access::Keyring> keyring, const transport::Standing& standing)
-    : keyring_(std::move(keyring)),
+Permission::Permission(const Routes& routes, std::shared_ptr<const access::Keyring> keyring,
+                       const transport::Standing& standing)
+    : routes_(routes),
+      keyring_(std::move(keyring)),
       is_plain_(standing.kind == transport::Standing::Kind::plain),
       plain_from_(standing.plain_from),
       is_logged_in_(standing.is_known()),
@@ -82,12 +83,12 @@ std::optional<Refusal> Permission::refuse(const Request& request, std::optional<
   ends_ms_.reset();
   if (!keyring_ || (is_logged_in_ && !grant_ && plain_from_.empty())) return std::nullopt;
   const bool is_of_front_end = of_front_end.has_value();
-  const access::Right right = is_of_front_end ? *of_front_end : right_for(request);
+  const access::Right right = is_of_front_end ? *of_front_end : right_for(routes_, request);
   if (!plain_from_.empty()) {
     if (right != access::Right::none) look_at_plain(token_of(request, is_of_front_end));
     return std::nullopt;
   }
-  if (right == access::Right::none && (!is_plain_ || is_about_health(request))) return std::nullopt;
+  if (right == access::Right::none && (!is_plain_ || is_about_health(routes_, request))) return std::nullopt;
   if (is_plain_) {
     note_exposure(token_of(request, is_of_front_end));
     Refusal refusal = http::refuse(

@@ -16,6 +16,7 @@
 #include "access/authentication.hpp"
 #include "api/http/exposure_log.hpp"
 #include "api/http/request.hpp"
+#include "api/http/routes.hpp"
 #include "transport/recent_logins.hpp"
 #include "transport/standing.hpp"
 
@@ -27,7 +28,8 @@ std::string token_of(const Request& request, bool is_of_front_end);
 class Permission {
  public:
   // `keyring` is null on an open node, which does everything for everybody.
-  Permission(std::shared_ptr<const access::Keyring> keyring, const transport::Standing& standing);
+  Permission(const Routes& routes, std::shared_ptr<const access::Keyring> keyring,
+             const transport::Standing& standing);
 
   // `of_front_end`: what the call needs if it belongs to a front end, which looks at the grant by itself; else nullopt.
   // `verified` is the result for the JWT that take_unverified() has returned for this request.
@@ -66,6 +68,7 @@ class Permission {
   void note_exposure(std::string_view token);
   void look_at_plain(std::string_view token);
 
+  const Routes& routes_;
   std::shared_ptr<const access::Keyring> keyring_;
   const bool is_plain_;
   const std::string plain_from_;                    // not empty: this node serves those without TLS as well

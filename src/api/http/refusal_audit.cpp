@@ -3,7 +3,7 @@
 #include <array>
 #include <utility>
 
-#include "api/http/calls.hpp"
+#include "api/http/request.hpp"
 
 namespace bellwether::http {
 

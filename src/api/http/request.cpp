@@ -26,6 +26,25 @@ std::string_view Request::body() const {
   return message.empty() ? std::string_view() : message.text().substr(limits::message_prefix_bytes);
 }
 
+namespace {
+
+// A client that goes through a proxy sends the whole address.
+std::string_view without_origin(std::string_view target) {
+  const auto scheme_end = target.starts_with("http://") ? 7u : target.starts_with("https://") ? 8u : 0u;
+  if (scheme_end == 0) return target;
+  const auto slash = target.find('/', scheme_end);
+  return slash == std::string_view::npos ? std::string_view("/") : target.substr(slash);
+}
+
+}  // namespace
+
+Target target_of(const Request& request) {
+  const auto target = without_origin(request.target);
+  const auto question = target.find('?');
+  return {.path = target.substr(0, question),
+          .query = question == std::string_view::npos ? std::string_view() : target.substr(question + 1)};
+}
+
 Refusal refuse(int status, ErrorCode code, std::string message, std::string hint) {
   return {status, refusal(code, std::move(message), std::move(hint))};
 }

@@ -46,6 +46,13 @@ struct Request {
   std::string_view body() const;
 };
 
+struct Target {
+  std::string_view path;
+  // The query is what follows the question mark.
+  std::string_view query;
+};
+Target target_of(const Request& request);
+
 struct Refusal {
   int status = 400;
   ErrorAnswer why;

@@ -10,9 +10,9 @@
 #include <utility>
 
 #include "api/http/body_buffer.hpp"
-#include "api/http/calls.hpp"
 #include "api/http/limits.hpp"
 #include "api/http/query_names.hpp"
+#include "api/http/routes.hpp"
 #include "base/assert.hpp"
 
 namespace bellwether::http {
@@ -40,8 +40,8 @@ Method method_of(const llhttp_t& parser) {
 }
 
 // Else an empty body is as good as a forgotten one.
-bool needs_body(const Request& request) {
-  const auto resolved = resolve(request);
+bool needs_body(const Routes& routes, const Request& request) {
+  const auto resolved = routes.resolve(request);
   const auto* found = std::get_if<const Route*>(&resolved);
   // A front end may accept a PUT without a body, as one with an empty value.
   if (found == nullptr) return request.method != Method::put;
@@ -101,7 +101,7 @@ std::string lower_case(std::string text) {
 }  // namespace
 
 struct RequestParser::Impl {
-  Impl() { llhttp_init(&parser, HTTP_REQUEST, &settings()); }
+  explicit Impl(const Routes& table) : routes(table) { llhttp_init(&parser, HTTP_REQUEST, &settings()); }
 
   static const llhttp_settings_t& settings();
   static Impl& of(llhttp_t* parser);
@@ -118,6 +118,7 @@ struct RequestParser::Impl {
   void feed();
   Request take();
 
+  const Routes& routes;
   llhttp_t parser{};
   std::array<std::byte, input_bytes> input;
   std::size_t begin = 0;  // in input: what llhttp has not seen yet, [begin, end)
@@ -252,7 +253,7 @@ std::optional<Refusal> RequestParser::Impl::check_coding() const {
                   "send the body plain or chunked");
   }
   const bool has_length = (parser.flags & F_CONTENT_LENGTH) != 0;
-  if (coding.empty() && !has_length && brings_a_body(parser) && needs_body(request)) {
+  if (coding.empty() && !has_length && brings_a_body(parser) && needs_body(routes, request)) {
     return refuse(411, ErrorCode::bad_packet, "the length of the body is missing",
                   "send Content-Length, or the body in chunks");
   }
@@ -269,7 +270,9 @@ int RequestParser::Impl::on_body(std::string_view piece) {
 
 // ---- feeding it
 
-RequestParser::RequestParser() : impl_(std::make_unique<Impl>()) { impl_->parser.data = impl_.get(); }
+RequestParser::RequestParser(const Routes& routes) : impl_(std::make_unique<Impl>(routes)) {
+  impl_->parser.data = impl_.get();
+}
 RequestParser::~RequestParser() = default;
 
 std::span<std::byte> RequestParser::space() {

@@ -15,9 +15,11 @@
 
 namespace bellwether::http {
 
+class Routes;
+
 class RequestParser {
  public:
-  RequestParser();
+  explicit RequestParser(const Routes& routes);
   ~RequestParser();
 
   std::span<std::byte> space();        // never empty; valid until the next call of any member

@@ -8,9 +8,9 @@ namespace bellwether::http {
 
 std::shared_ptr<transport::Session> Server::make(transport::Stream stream, transport::Standing standing,
                                                  std::shared_ptr<transport::MemoryBudget> memory) {
-  Permission permission(keyring_, standing);
-  return std::make_shared<Session>(std::move(stream), service_, limits_, std::move(memory), front_end_,
-                                   decoding_, leader_queries_, std::move(permission), exposures_);
+  Permission permission(routes_, keyring_, standing);
+  return std::make_shared<Session>(std::move(stream), routes_, service_, limits_, std::move(memory),
+                                   front_end_, decoding_, leader_queries_, std::move(permission), exposures_);
 }
 
 }  // namespace bellwether::http

@@ -14,7 +14,6 @@
 #include "api/http/cross_site.hpp"
 #include "api/http/forwarded.hpp"
 #include "api/http/limits.hpp"
-#include "api/http/login_calls.hpp"
 #include "api/http/refusal_audit.hpp"
 #include "api/http/request_span.hpp"
 #include "base/wall_clock.hpp"
@@ -53,12 +52,13 @@ void note_probe(service::Service& service, const std::string& ip, const Request&
 
 }  // namespace
 
-Session::Session(transport::Stream stream, service::Service& service,
+Session::Session(transport::Stream stream, const Routes& routes, service::Service& service,
                  const transport::ConnectionLimits& limits, std::shared_ptr<transport::MemoryBudget> memory,
                  std::shared_ptr<FrontEnd> front_end, std::shared_ptr<SchemaDecoding> decoding,
                  std::shared_ptr<service::LeaderQueries> leader_queries, Permission permission,
                  std::shared_ptr<ExposureLog> exposures)
     : socket_(std::move(stream)),
+      routes_(routes),
       service_(service),
       front_end_(std::move(front_end)),
       decoding_(std::move(decoding)),
@@ -158,11 +158,11 @@ asio::awaitable<RequestParser::Next> Session::receive() {
       if (refusal) co_return *std::move(refusal);
       const auto path = target_of(*head).path;
       const bool is_of_front_end = front_end_ && front_end_->has(path);
-      if (is_of_front_end) parser_.limit_body(front_end_->body_bytes_max(path));
-      if (path == login_path) parser_.limit_body(limits::json_body_bytes_max);
+      parser_.limit_body(is_of_front_end ? front_end_->body_bytes_max(path) : routes_.body_bytes_max(path));
       if (parser_.is_refused()) continue;
       transport::Admission* const own = is_of_front_end ? front_end_->admission_for(path) : nullptr;
-      if (const std::size_t bytes = bytes_to_admit(*head, is_of_front_end, own != nullptr); bytes > 0) {
+      if (const std::size_t bytes = bytes_to_admit(routes_, *head, is_of_front_end, own != nullptr);
+          bytes > 0) {
         const auto share =
             is_of_front_end ? transport::MemoryShare::key_writes : transport::MemoryShare::http_appends;
         share_.emplace(own != nullptr ? *own : memory_.admission(share, socket_.get_executor()),
@@ -278,7 +278,7 @@ asio::awaitable<std::optional<Refusal>> Session::verify_jwt(const Request& reque
 std::variant<const Route*, Refusal> Session::route(const Request& request) {
   auto is_own_name = [this](std::string_view host) { return service_.is_known_as(host); };
   if (auto refusal = refuse_from_elsewhere(request, is_own_name)) return *std::move(refusal);
-  return resolve_checked(request, front_end_ && front_end_->has(target_of(request).path));
+  return routes_.resolve_checked(request, front_end_ && front_end_->has(target_of(request).path));
 }
 
 asio::awaitable<bool> Session::serve(Request request) {

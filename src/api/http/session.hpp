@@ -1,4 +1,4 @@
-// api/http/session.hpp: one connection that speaks HTTP/1.1: reads requests, gives each to its handler (calls.hpp) or to the
+// api/http/session.hpp: one connection that speaks HTTP/1.1: reads requests, gives each to its handler (routes.hpp) or to the
 // front end, and writes the answers in the order of the requests. Knows no rule of the cluster.
 // Errors:  a request that cannot be followed is answered with its status, then the connection is closed; so is one
 //          that does not come to its end in time (408), or for which there is no memory any more (429). An idle
@@ -17,13 +17,13 @@
 #include <utility>
 #include <variant>
 
-#include "api/http/calls.hpp"
 #include "api/http/exchange.hpp"
 #include "api/http/front_end.hpp"
 #include "api/http/permission.hpp"
 #include "api/http/read_deadline.hpp"
 #include "api/http/request_parser.hpp"
 #include "api/http/response.hpp"
+#include "api/http/routes.hpp"
 #include "api/http/schema_decoding.hpp"
 #include "base/step_name.hpp"
 #include "service/service.hpp"
@@ -40,10 +40,11 @@ namespace bellwether::http {
 
 class Session : public transport::Session, private Exchange, public std::enable_shared_from_this<Session> {
  public:
-  Session(transport::Stream stream, service::Service& service, const transport::ConnectionLimits& limits,
-          std::shared_ptr<transport::MemoryBudget> memory, std::shared_ptr<FrontEnd> front_end,
-          std::shared_ptr<SchemaDecoding> decoding, std::shared_ptr<service::LeaderQueries> leader_queries,
-          Permission permission, std::shared_ptr<ExposureLog> exposures);
+  Session(transport::Stream stream, const Routes& routes, service::Service& service,
+          const transport::ConnectionLimits& limits, std::shared_ptr<transport::MemoryBudget> memory,
+          std::shared_ptr<FrontEnd> front_end, std::shared_ptr<SchemaDecoding> decoding,
+          std::shared_ptr<service::LeaderQueries> leader_queries, Permission permission,
+          std::shared_ptr<ExposureLog> exposures);
   void start() override;
   void close() override;
   void dismiss() override;
@@ -101,6 +102,7 @@ class Session : public transport::Session, private Exchange, public std::enable_
   std::chrono::milliseconds patience() const;  // with what is being read
 
   transport::Stream socket_;
+  const Routes& routes_;
   service::Service& service_;
   const std::shared_ptr<FrontEnd> front_end_;  // or null
   const std::shared_ptr<SchemaDecoding> decoding_;
@@ -109,7 +111,7 @@ class Session : public transport::Session, private Exchange, public std::enable_
   std::string client_;  // once it was asked for
   std::string destination_;
   const transport::ConnectionLimits limits_;
-  RequestParser parser_;
+  RequestParser parser_{routes_};
   transport::ReadTurns::Turn turn_;
   transport::Wakeup wakeup_;  // the node has answered, or the other is gone
   ReadDeadline read_deadline_;

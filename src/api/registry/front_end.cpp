@@ -6,7 +6,7 @@
 #include <utility>
 #include <variant>
 
-#include "api/http/calls.hpp"
+#include "api/http/routes.hpp"
 #include "api/registry/responses.hpp"
 #include "api/registry/routes.hpp"
 #include "api/registry/topic_decoder.hpp"

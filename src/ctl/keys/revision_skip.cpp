@@ -38,8 +38,7 @@ Result<void> skip_revisions_of(const KeyFile& file, const Options& options) {
   const auto raised = ask_store(options, {"PUT", "/v1/revision?to=" + to, ""}, {}, Retry::writes_too);
   if (raised) return {};
   return failure(std::errc::operation_not_permitted,
-                 "the store has to " + move + ", but " +
-                     raised.error().what);
+                 "the store has to " + move + ", but " + raised.error().what);
 }
 
 }  // namespace bellwether::ctl

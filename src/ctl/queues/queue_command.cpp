@@ -199,9 +199,7 @@ class QueueSetup {
       return failure(std::errc::invalid_argument,
                      "--timers cannot be used, because the group " + name_ +
                          " reads other topics; use bellwetherctl topic TOPIC --timers for each of them");
-    return enable_timers(options_, name_).transform([this](const std::string& lines) {
-      changes_ += lines;
-    });
+    return enable_timers(options_, name_).transform([this](const std::string& lines) { changes_ += lines; });
   }
 
   Result<void> add_dead_letter_topic(const std::string& topic) {
@@ -219,7 +217,8 @@ class QueueSetup {
     if (takes_letters && !configs.contains(dead_letter_allowance_config))
       change["configs"][dead_letter_allowance_config] = "true";
     const std::string line = (found ? "changed the topic " : "created the topic ") + topic + "\n";
-    const bool should_keep_jobs = (!found || topic == name_ + ".dead") && !configs.contains(keep_unfinished_config);
+    const bool should_keep_jobs =
+        (!found || topic == name_ + ".dead") && !configs.contains(keep_unfinished_config);
     if (should_keep_jobs) {
       const auto is_stored = put_keeping_jobs(topic, change);
       if (!is_stored) return std::unexpected(is_stored.error());
@@ -231,8 +230,10 @@ class QueueSetup {
       changes_ += line;
     }
     if (should_keep_jobs) {
-      warn("a retention of " + topic + " would also delete unfinished jobs; with a token that may manage the topic, run: bellwetherctl topic " + topic + " --config " + std::string(keep_unfinished_config) +
-           "=true");
+      warn("a retention of " + topic +
+           " would also delete unfinished jobs; with a token that may manage the topic, run: bellwetherctl "
+           "topic " +
+           topic + " --config " + std::string(keep_unfinished_config) + "=true");
     }
     return {};
   }

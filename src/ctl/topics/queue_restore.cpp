@@ -105,8 +105,7 @@ Result<void> restore_group_configs(const Options& options, const state::Consumer
           .transform([](const std::string& json) { return Json::parse(json).at("configs"); });
   Json configs = Json::object();
   for (const auto& [name, value] : list_configs(group.configs())) {
-    if (!present || !present->contains(std::string(name)))
-      configs[std::string(name)] = std::string(value);
+    if (!present || !present->contains(std::string(name))) configs[std::string(name)] = std::string(value);
   }
   // Without the cluster's values, the change could overwrite newer ones.
   if (!present) return std::unexpected(unset_configs(options, group.name(), configs, present.error()));

@@ -57,7 +57,9 @@ start_table::Directory OwnData::condition() const {
   const state::Tables tail = replication::tail_state_of(log_->state);
   if (tail.members().all().size() != 1 || !tail.members().has(identity_->id)) return with_fellows;
   const bool has_commands = !log_->state.decided_state().store().is_unused() ||
-      std::ranges::any_of(log_->state.undecided(), [](const EntryPtr& entry) { return std::holds_alternative<Commands>(entry->content); });
+                            std::ranges::any_of(log_->state.undecided(), [](const EntryPtr& entry) {
+                              return std::holds_alternative<Commands>(entry->content);
+                            });
   return tail.is_unused() && !has_commands ? lone_unused : lone_used;
 }
 

@@ -91,7 +91,8 @@ StatusAnswer status_of(const StatusSource& source, Offset first_offset) {
   answer.members = members_of(source).members;
   answer.level = replica.decided_state().level();
   // The store lags only while a client's large command runs.
-  answer.is_unused = replica.decided_state().is_unused() && replica.store().is_unused() && replica.ran() == replica.decided();
+  answer.is_unused = replica.decided_state().is_unused() && replica.store().is_unused() &&
+                     replica.ran() == replica.decided();
   answer.former = replica.decided_state().former();
   answer.no_leader = why_nobody_leads(replica, source.self);
   if (!answer.leader) answer.no_leader += broken_links(source);

@@ -48,7 +48,8 @@ class StoreRules : public testing::Test {
     table.step([=](Replica& replica) { replica.on_level(member, level); });
   }
   RequestId use_feature_above_floor() {
-    return table.ask([](Replica& replica, RequestId id) { replica.change_log(id, {.level = state::floor_level + 1}); });
+    return table.ask(
+        [](Replica& replica, RequestId id) { replica.change_log(id, {.level = state::floor_level + 1}); });
   }
   RequestId run(const command::Command& command) { return run(Bytes::of(encoded(command))); }
   RequestId run(const Bytes& bytes) {
@@ -89,7 +90,8 @@ TEST_F(StoreRules, KV11AFeatureAboveTheFloorWaitsForTheLastOlderMember) {
   tell_level(n1, state::floor_level + 1);
   const auto unknown = std::get<Refused>(*table.answer_to(use_feature_above_floor()));
   EXPECT_EQ(unknown.code, ErrorCode::version);
-  EXPECT_THAT(unknown.reason, testing::AllOf(HasSubstr("needs level 13"), HasSubstr("node 2"), HasSubstr("has not said yet")));
+  EXPECT_THAT(unknown.reason, testing::AllOf(HasSubstr("needs level 13"), HasSubstr("node 2"),
+                                             HasSubstr("has not said yet")));
   tell_level(n2, state::floor_level);
   const auto older = std::get<Refused>(*table.answer_to(use_feature_above_floor()));
   EXPECT_THAT(older.reason, HasSubstr("runs an older release"));

@@ -96,7 +96,8 @@ void Theatre::plan_upgrades(Random choices) {
     after(choices.between(5, 200), [this, id] { upgrade(id); });
     for (int i = 0; i < 3; ++i) {
       after(choices.between(5, 300), [this, id] {
-        if (cluster.machine(id).level == level_above_floor) cluster.ask(id, level_question(level_above_floor));
+        if (cluster.machine(id).level == level_above_floor)
+          cluster.ask(id, level_question(level_above_floor));
       });
     }
   }

@@ -12,14 +12,16 @@ namespace {
 
 Heard use_new_feature(Stage& stage, NodeId at) {
   const auto heard = std::make_shared<Heard>();
-  stage.cluster.ask(at, level_question(level_above_floor, [heard](const replication::Answer& answer) { *heard = answer; }));
+  stage.cluster.ask(
+      at, level_question(level_above_floor, [heard](const replication::Answer& answer) { *heard = answer; }));
   stage.wait_until([&] { return heard->has_value(); }, 16, "the request is answered");
   return *heard;
 }
 
 void expect_new_feature(Stage& stage, NodeId at) {
-  stage.expect(!refusal(use_new_feature(stage, at)) && stage.replica(at).decided_state().level() == level_above_floor,
-               "the leader raises the level for the feature");
+  stage.expect(
+      !refusal(use_new_feature(stage, at)) && stage.replica(at).decided_state().level() == level_above_floor,
+      "the leader raises the level for the feature");
 }
 
 void restart_with_level(Stage& stage, NodeId id, std::uint32_t level) {
@@ -29,7 +31,8 @@ void restart_with_level(Stage& stage, NodeId id, std::uint32_t level) {
 }
 
 void wait_for_level(Stage& stage, NodeId id, std::uint32_t level) {
-  stage.wait_until([&] { return stage.replica(id).decided_state().level() == level; }, 20, "the member commits the level");
+  stage.wait_until([&] { return stage.replica(id).decided_state().level() == level; }, 20,
+                   "the member commits the level");
 }
 
 Shape shape_led_by_node_1(const Life& life) {
@@ -53,7 +56,8 @@ void the_first_upgraded_leader_raises_the_level_to_the_floor(const Life& life) {
   stage.expect(stage.replica(former).tail_state().level() == 1, "the older leader keeps its level");
   stage.cluster.crash(former);
   const NodeId next = stage.next_leader(20);
-  stage.expect(stage.replica(next).tail_state().level() == state::floor_level, "the new leader raises the level at once");
+  stage.expect(stage.replica(next).tail_state().level() == state::floor_level,
+               "the new leader raises the level at once");
   stage.cluster.start(former);
   wait_for_level(stage, former, state::floor_level);
   for (const NodeId id : stage.others(former)) {
@@ -176,7 +180,8 @@ void a_candidate_with_an_older_release_gets_no_higher_level(const Life& life) {
     if (other != older) stage.cut_all_of(other, false);
   }
   stage.cluster.ask(leader, level_question(level_above_floor));
-  stage.wait_until([&] { return !stage.replica(leader).is_established(); }, 30, "the member stands for election");
+  stage.wait_until([&] { return !stage.replica(leader).is_established(); }, 30,
+                   "the member stands for election");
   stage.cluster.run_for(rounds(6));
   stage.cluster.heal_all();
   stage.wait_until([&] { return stage.replica(older).is_removed(); }, 30, "the removed node learns it");

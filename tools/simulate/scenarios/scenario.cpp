@@ -12,7 +12,7 @@ const std::vector<Scenario>& all_scenarios() {
           recovery_scenarios(),  store_scenarios(),         session_scenarios(),    old_copy_scenarios(),
           link_scenarios(),      large_command_scenarios(), named_log_scenarios(),  retention_scenarios(),
           isolation_scenarios(), bad_day_scenarios(),       degraded_scenarios(),   compaction_scenarios(),
-          share_scenarios(),     timer_scenarios(), level_scenarios()}) {
+          share_scenarios(),     timer_scenarios(),         level_scenarios()}) {
       together.insert(together.end(), part.begin(), part.end());
     }
     return together;

@@ -114,7 +114,9 @@ struct Question {
 };
 
 // Stands for the first use of a feature that needs this level.
-Question level_question(std::uint32_t level, std::function<void(const replication::Answer&)> hear = [](const replication::Answer&) {});
+Question level_question(
+    std::uint32_t level,
+    std::function<void(const replication::Answer&)> hear = [](const replication::Answer&) {});
 
 enum class Happening { promised_another, configuration_appended, established };
 

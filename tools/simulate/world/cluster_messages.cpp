@@ -290,7 +290,9 @@ void Cluster::deliver(NodeId from, NodeId to, const std::shared_ptr<const Messag
 Question level_question(std::uint32_t level, std::function<void(const Answer&)> hear) {
   Question question;
   question.what = "raise the level";
-  question.ask = [level](Replica& replica, RequestId request) { replica.change_log(request, {.level = level}); };
+  question.ask = [level](Replica& replica, RequestId request) {
+    replica.change_log(request, {.level = level});
+  };
   question.hear = std::move(hear);
   question.suits_level_1 = true;
   return question;
@@ -315,8 +317,9 @@ void Cluster::put(NodeId to, RequestId request, Question question) {
     return;
   }
   // A leader of the floor's release raises the level only for a request that needs it.
-  const bool raises_now = machine.level == state::floor_level && machine.replica->role() == replication::Role::leader &&
-      machine.replica->tail_state().level() < state::floor_level;
+  const bool raises_now = machine.level == state::floor_level &&
+                          machine.replica->role() == replication::Role::leader &&
+                          machine.replica->tail_state().level() < state::floor_level;
   if (raises_now && !std::exchange(question.suits_level_1, true)) {
     put(to, RequestId{++last_request_}, level_question(state::floor_level));
     return put(to, request, std::move(question));

@@ -32,7 +32,7 @@ struct Machine {
   replication::Room room = replication::Room::enough;  // on it, as the process knows
   // The machine's release understands the logs up to this level (KV11). At the floor, the machine plays 0.4.0.
   std::uint32_t level = level_above_floor;
-  bool gone = false;                                   // for ever: never started again
+  bool gone = false;  // for ever: never started again
   std::uint64_t wall_ahead_ms = 0;
   // A sync also takes the time to write its entries at this rate, unless it is 0.
   std::uint64_t disk_bytes_per_tick = 0;

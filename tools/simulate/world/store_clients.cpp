@@ -209,11 +209,9 @@ std::string StoreClients::next_command(NodeId seen_at) {
     command = command::Revoke{.name = names[random_.below(std::size(names))],
                               .secrets = {secrets[random_.below(std::size(secrets))]},
                               .drops_others = random_.chance(0.2)};
-  } else if (revokes_logins_ &&
-             random_.chance(0.05)) {
+  } else if (revokes_logins_ && random_.chance(0.05)) {
     command = next_login_revocation();
-  } else if (cluster_.shape.life.seed % 5 == 1 && revokes_logins_ &&
-             random_.chance(0.02)) {
+  } else if (cluster_.shape.life.seed % 5 == 1 && revokes_logins_ && random_.chance(0.02)) {
     command = command::SkipRevisions{random_.below(revision_at(seen_at) + 100)};
   } else {
     command = next_transaction(seen_at, 0);

@@ -6,6 +6,7 @@
 #include "access/secret.hpp"
 #include "access/token.hpp"
 #include "api/http/request_parser.hpp"
+#include "api/native/calls.hpp"
 #include "fixture.hpp"
 
 namespace bellwether::etcd::strangers_test {
@@ -25,7 +26,7 @@ class EtcdStrangers : public EtcdTest {
   }
   // The status with which a request is refused whose head is there, and nothing of its body; 0: it is not.
   int status_of_head(const std::string& path, std::size_t body_bytes) const {
-    http::RequestParser parser;
+    http::RequestParser parser(http::native_routes());
     const std::string head =
         "POST " + path + " HTTP/1.1\r\nHost: a\r\nContent-Length: " + std::to_string(body_bytes) + "\r\n\r\n";
     std::memcpy(parser.space().data(), head.data(), head.size());

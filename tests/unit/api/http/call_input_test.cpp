@@ -7,8 +7,8 @@
 #include <string>
 #include <variant>
 
-#include "api/http/calls.hpp"
-#include "api/http/topics/group_bodies.hpp"
+#include "api/native/calls.hpp"
+#include "api/native/topics/group_bodies.hpp"
 #include "protocol/entry_fields.hpp"
 
 namespace bellwether::http::call_input_test {
@@ -26,7 +26,7 @@ std::string refusal_of(Method method, const std::string& target, std::string_vie
   FieldWriter message;
   message.put_long(body);
   request.message = Bytes::of(message.take());
-  const auto resolved = resolve_checked(request, is_of_front_end);
+  const auto resolved = native_routes().resolve_checked(request, is_of_front_end);
   const auto* refusal = std::get_if<Refusal>(&resolved);
   if (refusal == nullptr) return {};
   EXPECT_EQ(refusal->status, 400) << target;

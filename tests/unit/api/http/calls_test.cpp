@@ -1,4 +1,4 @@
-#include "api/http/calls.hpp"
+#include "api/native/calls.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "api/http/elections_text.hpp"
 #include "api/http/response.hpp"
+#include "api/native/elections_text.hpp"
 #include "fixture.hpp"
 
 namespace bellwether::http::calls_test {
@@ -31,20 +31,20 @@ Request request_of(Method method, std::string target) {
 
 int refused(Method method, const std::string& target) {
   const auto request = request_of(method, target);
-  const auto found = resolve(request);
+  const auto found = native_routes().resolve(request);
   return std::holds_alternative<Refusal>(found) ? std::get<Refusal>(found).status : 0;
 }
 
 std::string allowed_by_options(const std::string& target) {
   const auto request = request_of(Method::options, target);
-  const Route* route = std::get<const Route*>(resolve(request));
+  const Route* route = std::get<const Route*>(native_routes().resolve(request));
   FakeService service;
   return std::get<Route::AtOnce>(route->handler)(target_of(request), service).allowed;
 }
 
 TEST(Calls, AreTakenByMethodAndPathWithoutTheQuery) {
   const auto request = request_of(Method::get, "/readyz?verbose");
-  const auto found = resolve(request);
+  const auto found = native_routes().resolve(request);
   ASSERT_TRUE(std::holds_alternative<const Route*>(found));
   EXPECT_EQ(std::get<const Route*>(found)->path, "/readyz");
   EXPECT_EQ(target_of(request).query, "verbose");
@@ -61,7 +61,7 @@ TEST(Calls, WhatIsNotThereIs404AndAWrongMethod405WithTheRightOnes) {
   EXPECT_EQ(refused(Method::post, "/nothing"), 404);
   EXPECT_EQ(refused(Method::other, "/healthz"), 405);
   const auto request = request_of(Method::post, "/healthz");
-  EXPECT_EQ(std::get<Refusal>(resolve(request)).allowed, "GET, HEAD, OPTIONS");
+  EXPECT_EQ(std::get<Refusal>(native_routes().resolve(request)).allowed, "GET, HEAD, OPTIONS");
 }
 
 TEST(Calls, OptionsSaysWhatAPathTakes) {
@@ -71,7 +71,8 @@ TEST(Calls, OptionsSaysWhatAPathTakes) {
 
 TEST(Calls, AreCountedUnderNamesThatNoClientChooses) {
   const auto step = [](Method method, const std::string& target) {
-    return StepName::all()[std::get<const Route*>(resolve(request_of(method, target)))->step.number()];
+    return StepName::all()[std::get<const Route*>(native_routes().resolve(request_of(method, target)))
+                               ->step.number()];
   };
   EXPECT_EQ(step(Method::head, "/dashboard/main.js"), "GET /dashboard/");
   EXPECT_EQ(step(Method::put, "/v1/messages?lines"), "POST /v1/messages");
@@ -82,7 +83,7 @@ TEST(Calls, AreCountedUnderNamesThatNoClientChooses) {
 TEST(Calls, PutIsNamedWherePostIs) {
   EXPECT_EQ(allowed_by_options("/v1/messages"), "POST, PUT, GET, HEAD, OPTIONS");
   const auto get = request_of(Method::get, "/api/v1/log");
-  EXPECT_EQ(std::get<Refusal>(resolve(get)).allowed, "POST, PUT, OPTIONS");
+  EXPECT_EQ(std::get<Refusal>(native_routes().resolve(get)).allowed, "POST, PUT, OPTIONS");
 }
 
 TEST(Response, SaysItsLengthEvenWhereTheBodyIsLeftOut) {

@@ -21,6 +21,7 @@
 
 #include "../../service/idle_service.hpp"
 #include "api/http/server.hpp"
+#include "api/native/calls.hpp"
 
 namespace bellwether::http {
 
@@ -110,7 +111,8 @@ class SessionTest : public testing::Test {
     client.connect(acceptor.local_endpoint());
     client.non_blocking(true);
     memory = std::make_shared<transport::MemoryBudget>(limits);
-    session = Server(service, limits, front_end, keyring).make(acceptor.accept(), standing, memory);
+    session = Server(native_routes(), service, limits, front_end, keyring)
+                  .make(acceptor.accept(), standing, memory);
     session->place = place;
     place.reset();
     session->start();

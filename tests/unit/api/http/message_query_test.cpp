@@ -1,4 +1,4 @@
-#include "api/http/message_query.hpp"
+#include "api/native/message_query.hpp"
 
 #include <gtest/gtest.h>
 

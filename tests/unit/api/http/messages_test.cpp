@@ -1,8 +1,8 @@
 // Messages over HTTP: how they come in, how they go out.
 #include "api/http/gzip.hpp"
 #include "api/http/limits.hpp"
-#include "api/http/message_text.hpp"
 #include "api/http/session.hpp"
+#include "api/native/message_text.hpp"
 #include "fixture.hpp"
 
 namespace bellwether::http::messages_test {

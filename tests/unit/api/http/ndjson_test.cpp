@@ -1,4 +1,4 @@
-#include "api/http/ndjson.hpp"
+#include "api/native/ndjson.hpp"
 
 #include <gtest/gtest.h>
 

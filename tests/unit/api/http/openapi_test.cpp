@@ -1,4 +1,4 @@
-#include "api/http/openapi.hpp"
+#include "api/native/openapi.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -8,7 +8,7 @@
 #include <set>
 #include <string>
 
-#include "api/http/calls.hpp"
+#include "api/native/calls.hpp"
 
 namespace bellwether::http::openapi_test {
 namespace {
@@ -82,8 +82,9 @@ TEST(OpenApi, ListsExactlyWhatEachCallApplies) {
       Request request;
       request.method = methods.at(method);
       request.target = path;
-      const CallInput& input = path == "/v1/decode" ? hosted_input(request.method, path)
-                                                    : std::get<const Route*>(resolve(request))->input;
+      const CallInput& input = path == "/v1/decode"
+                                   ? hosted_input(request.method, path)
+                                   : std::get<const Route*>(native_routes().resolve(request))->input;
       if (!input.is_tolerant) compare_input(input, operation, whole);
     }
   }

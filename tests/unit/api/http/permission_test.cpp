@@ -3,7 +3,7 @@
 #include <gmock/gmock.h>
 
 #include "access/token.hpp"
-#include "api/http/calls.hpp"
+#include "api/native/calls.hpp"
 #include "base/base64.hpp"
 
 namespace bellwether::http::permission_test {
@@ -24,7 +24,9 @@ Request request_to(Method method, std::string target, std::string header = {}, s
 
 class PermissionTest : public testing::Test {
  protected:
-  Permission permission(Standing::Kind kind = Standing::Kind::stranger) { return {keyring, {kind}}; }
+  Permission permission(Standing::Kind kind = Standing::Kind::stranger) {
+    return {native_routes(), keyring, {kind}};
+  }
   std::string token(const std::string& grant) { return access::make_token(keyring->newest(), grant).value(); }
   int status(Permission& permission, const Request& request,
              std::optional<access::Right> of_front_end = std::nullopt) {
@@ -99,7 +101,7 @@ TEST_F(PermissionTest, OfALoginInFrontEndsAsWell) {
   Standing standing{Standing::Kind::program};
   standing.grant = *access::Grant::read("app all");
   standing.secret = keyring->newest().mark();
-  Permission one(keyring, standing);
+  Permission one(native_routes(), keyring, standing);
   const Request request = request_to(Method::post, "/v1/messages");
   EXPECT_EQ(status(one, request), 200);
   const std::string name = access::to_string(*standing.secret) + " app";
@@ -132,7 +134,7 @@ TEST_F(PermissionTest, WithoutTlsOnlyHealthIsTold) {
 TEST_F(PermissionTest, IsEverybodysWhileThoseWithoutTlsAreServed) {
   Standing standing;
   standing.plain_from = "10.0.0.7";
-  Permission one(keyring, standing);
+  Permission one(native_routes(), keyring, standing);
   EXPECT_EQ(status(one, request_to(Method::get, "/healthz")), 200);
   EXPECT_FALSE(one.take_principal());
   EXPECT_EQ(status(one, request_to(Method::post, "/v1/messages")), 200);
@@ -149,7 +151,7 @@ TEST_F(PermissionTest, IsEverybodysWhileThoseWithoutTlsAreServed) {
 }
 
 TEST_F(PermissionTest, AtAnOpenNodeIsEverybodys) {
-  Permission open(nullptr, Standing());
+  Permission open(native_routes(), nullptr, Standing());
   EXPECT_EQ(status(open, request_to(Method::post, "/v1/messages")), 200);
   EXPECT_EQ(open.grant(), nullptr);
 }

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "api/http/limits.hpp"
+#include "api/native/calls.hpp"
 #include "base/little_endian.hpp"
 
 namespace bellwether::http::request_parser_test {
@@ -23,7 +24,7 @@ struct Outcome {
 };
 
 Outcome parse(std::string_view stream, std::size_t piece = std::string_view::npos) {
-  RequestParser parser;
+  RequestParser parser(native_routes());
   Outcome outcome;
   while (true) {
     auto next = parser.next();
@@ -83,7 +84,7 @@ TEST(RequestParser, ABodyStandsBehindItsLengthAsAnAppendTakesIt) {
 }
 
 TEST(RequestParser, ABodyIsReadStraightIntoItsPlace) {
-  RequestParser parser;
+  RequestParser parser(native_routes());
   const std::string head = "POST / HTTP/1.1\r\n" + host + "Content-Length: 100000\r\n\r\n";
   std::memcpy(parser.space().data(), head.data(), head.size());
   parser.grew(head.size());
@@ -193,7 +194,7 @@ TEST(RequestParser, AnUpgradeIsNotTaken) {
 TEST(RequestParser, OnlyWhoWaitsForAWordGetsIt) {
   const std::string head = "POST / HTTP/1.1\r\n" + host + "Expect: 100-continue\r\nContent-Length: 5\r\n\r\n";
   for (const bool has_sent : {false, true}) {
-    RequestParser parser;
+    RequestParser parser(native_routes());
     const std::string text = has_sent ? head + "he" : head;
     std::memcpy(parser.space().data(), text.data(), text.size());
     parser.grew(text.size());

@@ -6,11 +6,11 @@
 #include <string>
 #include <vector>
 
-#include "api/http/append_call.hpp"
-#include "api/http/calls.hpp"
-#include "api/http/message_query.hpp"
-#include "api/http/message_text.hpp"
-#include "api/http/topics/group_bodies.hpp"
+#include "api/native/append_call.hpp"
+#include "api/native/calls.hpp"
+#include "api/native/message_query.hpp"
+#include "api/native/message_text.hpp"
+#include "api/native/topics/group_bodies.hpp"
 #include "base/base64.hpp"
 #include "protocol/entry_fields.hpp"
 #include "records/key_hash.hpp"
@@ -46,7 +46,7 @@ std::optional<ReadRequest> read_of(std::string_view query, const std::string& ev
 
 TEST(LogRoutes, AreCountedUnderNamesThatNoClientChooses) {
   const auto step = [](Method method, const std::string& target) {
-    const auto found = resolve(request_for(method, target));
+    const auto found = native_routes().resolve(request_for(method, target));
     if (const auto* refusal = std::get_if<Refusal>(&found))
       return std::to_string(refusal->status) + " " + refusal->allowed;
     return StepName::all()[std::get<const Route*>(found)->step.number()];
