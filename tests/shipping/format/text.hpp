@@ -1,4 +1,4 @@
-// What the program and the shared library of this folder format.
+// The program and the shared library of this folder both format this text.
 #pragma once
 
 #include <string>
