@@ -23,6 +23,10 @@ target_include_directories(simulation PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
 target_link_libraries(simulation PUBLIC replication compaction timers storage memory_folder node_hello client_attempts)
 # One seed is one run whatever the compiler: none of them may fuse a multiplication with an addition.
 target_compile_options(simulation PUBLIC -ffp-contract=off)
+if(BELLWETHER_SANITIZE)
+  # With a sanitizer's instructions in between, GCC sees unset members in its own <regex>.
+  target_compile_options(simulation PRIVATE $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)
+endif()
 
 add_executable(bellwether-simulate main.cpp options.cpp runner.cpp summary.cpp)
 target_link_libraries(bellwether-simulate PRIVATE simulation settings)
