@@ -158,8 +158,9 @@ TEST_F(EngineTest, WritesACheckpointOnceItsEntryIsDecided) {
   ASSERT_EQ(log_.checkpoints.size(), 1u);
   EXPECT_EQ(log_.checkpoints[0].index, engine_.replica().decided());
   EXPECT_EQ(log_.checkpoints[0].ballots.last(), engine_.replica().decided());
-  EXPECT_EQ(log_.checkpoints[0].state,
-            state::encode({engine_.replica().decided_state(), engine_.replica().store()}));
+  std::string bytes = log_.checkpoints[0].state;
+  for (std::string piece; !(piece = log_.checkpoints[0].more()).empty();) bytes += piece;
+  EXPECT_EQ(bytes, state::encode({engine_.replica().decided_state(), engine_.replica().store()}));
 }
 
 TEST_F(EngineTest, ACheckpointWaitsForTheStoreOfItsEntry) {
@@ -238,6 +239,7 @@ TEST_F(EngineTest, DecodesAReceivedSnapshotBesideItsSteps) {
   chunk.ballot = leader;
   chunk.of = {.index = 50, .last_ballot = leader, .total = encoded.size()};
   chunk.bytes = Bytes::copy_of(encoded);
+  engine_.step()->on_archived(50);
   engine_.step()->on_message(leader.id, chunk);
   EXPECT_EQ(engine_.replica().base(), 0u);
   const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(60);

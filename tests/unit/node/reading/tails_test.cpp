@@ -104,14 +104,14 @@ class TailsTest : public testing::Test, public transport::PacketHandler {
     if (member_) tails_->on_closed(*connection);
   }
 
-  // The node leads its cluster alone, and has decided an entry of its own.
+  // The node leads its cluster alone, and has decided its noop and the floor's level.
   void lead() {
     const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(60);
-    while (engine_->replica().decided() < 5 && std::chrono::steady_clock::now() < deadline) {
+    while (engine_->replica().decided() < 6 && std::chrono::steady_clock::now() < deadline) {
       io_.run_for(std::chrono::milliseconds(5));
       if (log_.written > 0) engine_->on_durable(log_.written);
     }
-    EXPECT_EQ(engine_->replica().decided(), 5u);
+    EXPECT_EQ(engine_->replica().decided(), 6u);
   }
 
   Packet next_of(TailReading& reading) {
@@ -446,7 +446,7 @@ TEST_F(TailsTest, AFollowerIsWokenByEachNewMessage) {
 
 TEST_F(TailsTest, ABackupGetsWhatItLacksAsEntries) {
   lead();
-  ask(R"({"type":"backup","level":11,"after":2,"ballot":{"round":2,"priority":0,"id":1}})");
+  ask(R"({"type":"backup","level":12,"after":2,"ballot":{"round":2,"priority":0,"id":1}})");
   std::vector<std::string> lines;
   while (lines.empty() || !lines.back().ends_with(R"({"type":"done"})")) {
     const auto more = read_lines(1);
@@ -454,15 +454,15 @@ TEST_F(TailsTest, ABackupGetsWhatItLacksAsEntries) {
     lines.insert(lines.end(), more.begin(), more.end());
   }
   ASSERT_GE(lines.size(), 3u);
-  EXPECT_EQ(lines[0], R"({"type":"backup","upto":5})");
+  EXPECT_EQ(lines[0], R"({"type":"backup","upto":6})");
   EXPECT_THAT(lines[1], HasSubstr(R"({"type":"entries","prev":2,"pb":[2,0,1],"n":)"));
 }
 
 TEST_F(TailsTest, ABackupOfAnotherHistoryIsRefused) {
   lead();
-  ask(R"({"type":"backup","level":11,"after":4,"ballot":{"round":7,"priority":0,"id":2}})");
+  ask(R"({"type":"backup","level":12,"after":4,"ballot":{"round":7,"priority":0,"id":2}})");
   EXPECT_THAT(read_lines(1), ElementsAre(HasSubstr(R"("code":"wrong-cluster")")));
-  ask(R"({"type":"backup","level":11,"after":6,"ballot":{"round":2,"priority":0,"id":1}})");
+  ask(R"({"type":"backup","level":12,"after":7,"ballot":{"round":2,"priority":0,"id":1}})");
   EXPECT_THAT(read_lines(1), ElementsAre(HasSubstr(R"("code":"wrong-cluster")")));
 }
 
